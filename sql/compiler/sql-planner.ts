@@ -54,6 +54,7 @@ import type { Catalog } from '../schema/catalog/catalog.ts';
 import type { CatalogSnapshot } from '../schema/catalog/catalog-snapshot.ts';
 import { rejectMergeTable } from '../schema/catalog/merged-tables.ts';
 import { autoIncrementKey } from '../schema/catalog/meta-keys.ts';
+import { PlanSchema, RecordedLookups } from '../schema/catalog/plan-schema.ts';
 import { isTemporaryTable } from '../schema/catalog/temporary-ids.ts';
 import { TransactionSchema } from '../schema/catalog/transaction-schema.ts';
 import { missingTable, virtualSchemaInfo } from '../schema/catalog/virtual-schema.ts';
@@ -81,6 +82,8 @@ import { isSchemaChange, type SchemaChange, traitsOf } from '../statement/traits
 import { type DdlDispatchOptions, dispatchDdl } from './ddl-dispatch.ts';
 import { ignoredHintsCheck } from './ignored-hints.ts';
 import { fillHiddenTable, type InsertBatch, loadThroughShadowTable } from './shadow-table-load.ts';
+
+const CACHEABLE_KINDS: ReadonlySet<Statement['kind']> = new Set(['query', 'insert', 'update', 'delete']);
 
 /** Makes the plan report when parameter values or new statistics call for replanning. */
 function withReplanCheck(plan: ExecutablePlan, values: StatementPlanValues): ExecutablePlan {
@@ -219,11 +222,21 @@ export class SqlPlanner implements StatementPlanner {
   }
 
   /** Throws error 1235 for a command, which has no plan. `source` is the UTF-8 text that spans refer to. */
-  *planInSteps(
+  *planInSteps(statement: Statement, source: Uint8Array, request: PlanRequest): Steps<ExecutablePlan> {
+    if (!CACHEABLE_KINDS.has(statement.kind) || 'past' in request)
+      return yield* this.#planWithSchema(statement, source, request, this.schema());
+    const dependencies = new RecordedLookups(this);
+    const plan = yield* this.#planWithSchema(statement, source, request, new PlanSchema(this.schema(), dependencies));
+    dependencies.endPlanning();
+    plan.dependencies = dependencies;
+    return plan;
+  }
+
+  *#planWithSchema(
     statement: Statement,
     source: Uint8Array,
     request: PlanRequest,
-    catalog = this.schema(),
+    catalog: CatalogSnapshot,
   ): Steps<ExecutablePlan> {
     const plan =
       (yield* this.#tryPlanWithBinding(statement, source, request, catalog)) ??
@@ -506,7 +519,7 @@ export class SqlPlanner implements StatementPlanner {
 
   /** Throws error 1235. */
   planAt(statement: Statement, source: Uint8Array, request: PlanRequest, schema: CatalogSnapshot): ExecutablePlan {
-    return runToCompletion(this.withSchema(schema).planInSteps(statement, source, request, schema));
+    return runToCompletion(this.withSchema(schema).#planWithSchema(statement, source, request, schema));
   }
 
   planBehind(
@@ -519,7 +532,7 @@ export class SqlPlanner implements StatementPlanner {
     const over = (schema: CatalogSnapshot): CatalogSnapshot => this.#temporaryTables?.over(schema) ?? schema;
     const hasWritten = (tableId: number): boolean => this.catalog.metadataLocks.holdsSharedLock(owner, tableId);
     const schema = new TransactionSchema(newest, { pinned, hasRead, hasWritten });
-    return runToCompletion(this.planInSteps(statement, source, request, over(schema)));
+    return runToCompletion(this.#planWithSchema(statement, source, request, over(schema)));
   }
 
   /** Throws 1146. */

@@ -224,6 +224,8 @@ export interface ExecutablePlan {
    * The tables that the statement and its triggers and functions may write. Absent if it has no triggers or functions.
    */
   lockedTables?: readonly number[] | undefined;
+  /** The definitions that the plan was made from. A plan without them is never reused. */
+  dependencies?: PlanDependencies;
   /** The plan follows the hints of a plan binding. */
   isFromBinding?: boolean | undefined;
   /** Ids of the stored tables that a query reads at the transaction's snapshot. */
@@ -236,6 +238,14 @@ export interface ExecutablePlan {
   /** Returns true if the tables have changed so much that the plan fits no values. */
   isOutdated?: (() => boolean) | undefined;
   execute(context: StatementContext): ValueOrPromise<StatementOutcome>;
+}
+
+/** The definitions that the planner has looked up for a plan. See `schema/catalog/plan-schema.ts`. */
+export interface PlanDependencies {
+  /** Returns whether the plan belongs to this planner and is valid for its latest schema. */
+  areCurrent(planner: object): boolean;
+  /** Returns whether a `CatalogSnapshot` of the same planner has the same definitions. */
+  match(schema: { readonly version: number }): boolean;
 }
 
 export type StatementKind = EvaluationContext['statementKind'];

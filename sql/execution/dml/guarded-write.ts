@@ -1,6 +1,6 @@
 /**
  * Wraps a write plan with metadata locks. The transaction takes a shared lock on every table that the statement reads
- * or may change. If the schema has changed by the time the locks are granted, the statement must be replanned.
+ * or may change. If their definitions have changed by the time the locks are granted, the statement must be replanned.
  */
 
 import { chain, isPromise, type ValueOrPromise } from '../../../base/index.ts';
@@ -75,7 +75,7 @@ export function metadataLockedWrite(options: MetadataLockedWriteOptions): Execut
     return chain(statement.transaction.transactionForWriting(), (transaction) => {
       const wait = lockTables(catalog.metadataLocks, tables, transaction, statement);
       if (isPromise(wait)) return wait.then(() => execute(statement));
-      if (newest().version !== snapshot.version) throw new SchemaChangedError();
+      if (!snapshot.isValidFor(newest())) throw new SchemaChangedError();
       return plan.execute(statement);
     });
   };

@@ -33,8 +33,7 @@ function describe(
   // The tables that a write reads in the past are known only when the time has been evaluated.
   const readsPast = statement.kind !== 'query' && statement.kind !== 'explain' && hasAsOfClause(statement);
   if (lookedUp === undefined || readsPast) return { parameterTypes: types, columns: [] };
-  const { version } = session.planner.schema();
-  if (text.description?.schemaVersion === version) {
+  if (text.description?.dependencies?.areCurrent(session.planner) === true) {
     session.access.check(text.description.needs);
     return text.description;
   }
@@ -49,10 +48,10 @@ function describe(
       : planner.plan(lookedUp, source, describing),
   );
   return chain(plan, (ready) => {
-    const { needs } = ready;
+    const { needs, dependencies } = ready;
     session.access.check(needs);
     const columns = statement.kind === 'query' && !hasInto(statement) ? ready.columns : [];
-    const description = { schemaVersion: version, parameterTypes: types, columns, needs };
+    const description = { dependencies, parameterTypes: types, columns, needs };
     const isForAll = ready.cacheable && request.fitsKey() && session.state.warningCount === 0;
     if (text.key !== undefined && isForAll) text.description = description;
     return description;

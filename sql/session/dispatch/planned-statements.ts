@@ -77,13 +77,20 @@ export class PlannedStatements {
     }
     const literals = normalized === undefined || normalized.next < text.length ? undefined : literalValues(normalizer);
     if (normalized === undefined || literals === undefined) return runParsed(text, writer);
-    const known = plans.find(normalized, literals, state.planning.settings, planner.schema().version);
+    const known = plans.find(normalized, literals, state.planning.settings, planner);
+    if (!this.#suitsSnapshot(known?.plan)) return runParsed(text, writer);
     if (known === undefined) return this.#planSqlText(text, literals, answer, runParsed, origin);
     if (origin === 'client') this.#startStatement();
     const done = this.#runner.run(known.plan, literals.values, known.kind, known.ignore, answer);
     return isPromise(done)
       ? this.#retryOnSchemaChange(done, () => this.runCached(text, answer, runParsed, origin))
       : done;
+  }
+
+  /** A transaction whose snapshot predates the latest schema can use only a plan whose definitions are the same in both. */
+  #suitsSnapshot(cached: ExecutablePlan | undefined): boolean {
+    const behind = this.#session.transaction.olderSnapshot;
+    return behind === undefined || cached?.dependencies?.match(behind.pinned) === true;
   }
 
   #startStatement(): void {
@@ -95,13 +102,11 @@ export class PlannedStatements {
    * A cached plan reads current data, and runs without the checks for LOCK TABLES, GTID_NEXT, XA and account limits.
    */
   #mayUsePlanCache(origin: TextOrigin): boolean {
-    const { gtidNext, locks, login, transaction, xa } = this.#session;
+    const { gtidNext, locks, login, xa } = this.#session;
     const needsChecks =
       locks.hasTables || gtidNext.isExplicit || xa.branch !== undefined || login.limits?.checksEveryStatement;
     if (isInSystemDump(this.#session)) return false;
-    return (
-      (origin === 'server' || needsChecks !== true) && !this.#isStaleRead() && transaction.olderSnapshot === undefined
-    );
+    return (origin === 'server' || needsChecks !== true) && !this.#isStaleRead();
   }
 
   /** Plans a normalized statement with its literals as parameters, and caches the plan. */
@@ -127,8 +132,7 @@ export class PlannedStatements {
     }
     const { hash } = normalizer;
     const key = { hash, skeleton: normalizer.copyNormalizedBytes() };
-    const isRepeated = plans.shouldCache(hash);
-    const { version } = planner.schema();
+    const isRepeated = plans.shouldCache(hash, literals);
     if (origin === 'client') this.#startStatement();
     const request = { ...this.#session.plans.request(literals.types), parameterValues: literals.values };
     const run = (ready: ExecutablePlan): ValueOrPromise<void> => {
@@ -136,7 +140,7 @@ export class PlannedStatements {
       const ignore = hasIgnoreModifier(statement);
       const isWorthKeeping = isRepeated || (ready.columnarTables?.length ?? 0) > 0;
       if (isWorthKeeping && ready.cacheable && request.fitsKey()) {
-        plans.add(key, literals, state.planning.settings, version, { plan: ready, kind, ignore, memoryBytes });
+        plans.add(key, literals, state.planning.settings, planner, { plan: ready, kind, ignore, memoryBytes });
       }
       const done = this.#runner.run(ready, literals.values, kind, ignore, answer);
       return isPromise(done)
@@ -206,21 +210,20 @@ export class PlannedStatements {
     const behind = this.#session.transaction.olderSnapshot;
     // Temporary tables can shadow table names, so a session that has any does not share plans.
     if (this.#session.plans.temporary !== undefined) prepared.stopSharing?.();
-    const schemaVersion = this.#session.planner.schema().version;
+    const { plans, planner } = this.#session;
     // A hint also overrides a setting that the statement would keep from PREPARE.
     const kept = prepared.variableHints?.length === 0 ? prepared.settings : undefined;
     const settings = this.#session.state.planning.settingsFor(kept);
-    const execution = { schemaVersion, settings, parameters, values };
-    const known = behind === undefined ? findCachedPlan(prepared.plan, execution) : undefined;
-    if (known !== undefined) return this.#runStatementPlan(known, values, statement, answer, prepared.isStrict);
+    const known = findCachedPlan(prepared.plan, { planner, settings, parameters, values });
+    if (known !== undefined && this.#suitsSnapshot(known))
+      return this.#runStatementPlan(known, values, statement, answer, prepared.isStrict);
     const types = parameters.map(({ type }) => type);
     const request = { ...this.#session.plans.request(types, settings), parameterValues: values };
     const run = (ready: ExecutablePlan): ValueOrPromise<void> => {
       if (behind === undefined && ready.cacheable && request.fitsKey())
-        prepared.plan = withPlan(prepared.plan, { schemaVersion, settings, plan: ready, types });
+        prepared.plan = withPlan(prepared.plan, { settings, plan: ready, types }, planner);
       return this.#runStatementPlan(ready, values, statement, answer, prepared.isStrict);
     };
-    const { plans, planner } = this.#session;
     if (behind !== undefined) return chain(plans.planBehind(statement, source, request, behind), run);
     if (this.#mayYield(statement)) return this.#planWithYields(statement, source, request, run);
     return chain(

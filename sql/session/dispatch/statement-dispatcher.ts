@@ -284,7 +284,7 @@ export class StatementDispatcher implements StatementRunner {
     const { statement } = prepared;
     login.limits?.checkPassword(statement);
     const { description } = prepared.text;
-    if (description?.schemaVersion === planner.schema().version) this.#session.access.check(description.needs);
+    if (description?.dependencies?.areCurrent(planner) === true) this.#session.access.check(description.needs);
     else if (traitsOf(statement).runsAs !== 'command') this.authorize(statement);
     return prepared;
   }

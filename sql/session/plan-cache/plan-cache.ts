@@ -1,23 +1,26 @@
 /**
  * The plan cache for text queries. Plans are found by normalized text, so a cache hit in COM_QUERY needs no parsing.
- * The key consists of the text without its literals, the session's `PlanSettings`, the schema version and the literals'
- * types. It also includes the values of any literals that the plan depends on (`fixedSlots`).
+ * The key consists of the text without its literals, the session's `PlanSettings` and the literals' types. The plans
+ * under one key differ in the values that they were made for. A plan is valid while its `dependencies` are current.
  *
  * A plan is cached the second time its text is seen, so one-off texts cost no memory. A columnar plan is cached at
- * once, because such queries are few and take long to plan. Eviction approximates LRU with a
- * young and an old generation, each bounded in entries and bytes. A plan is dropped if it goes unused for as long as
- * the young generation takes to fill up.
+ * once, because such queries are few and take long to plan. The cache is bounded in bytes, by second-chance
+ * (approximate LRU) eviction.
  */
 
 import { LruCache, registerHeapCache } from '../../../base/index.ts';
 import { type Datum, Decimal, type FieldType, fieldTypes } from '../../../engine/index.ts';
 import { LITERAL_KIND, type NormalizedStatement, type Normalizer } from '../../../parser/index.ts';
+import type { SchemaSource } from '../../schema/catalog/plan-schema.ts';
 import type { ExecutablePlan, StatementKind } from '../../statement/statement-context.ts';
 import { MAX_PLANS_PER_STATEMENT, MAX_VALUE_SPECIFIC_PLANS } from './limits.ts';
 import { type PlanSettings, PlanSettingsPool } from './plan-settings.ts';
+import { isStillUsable } from './prepared-plans.ts';
 
-/** The maximum number of hashes in a generation. */
-const MAX_HASHES_PER_GENERATION = 4096;
+/** The least size that is charged for a plan, because the estimate from a short text is too low. */
+const MIN_PLAN_BYTES = 8192;
+/** At least this many statements are remembered as seen. A large cache remembers as many as it can hold. */
+const MIN_SEEN_STATEMENTS = 4096;
 
 export interface CachedStatement {
   readonly plan: ExecutablePlan;
@@ -30,12 +33,19 @@ export interface CachedStatement {
 interface Entry extends CachedStatement {
   readonly skeleton: Uint8Array;
   readonly settings: PlanSettings;
-  readonly schemaVersion: number;
   readonly types: readonly FieldType[];
-  /** A copy of the plan's `fits`, so that a lookup need not access plans of different classes. */
+  /** Copies of the plan's fields, so that a lookup need not access plans of different classes. */
   readonly fits: ExecutablePlan['fits'];
+  readonly dependencies: ExecutablePlan['dependencies'];
   /** Values of the literals at the plan's fixed slots. */
   readonly fixed: readonly Datum[];
+}
+
+/** The plans whose keys have the same hash, newest first. */
+interface Bucket {
+  readonly entries: readonly Entry[];
+  readonly sizeBytes: number;
+  wasUsed: boolean;
 }
 
 /** The literals of one text, decoded. */
@@ -46,17 +56,17 @@ export interface LiteralValues {
 
 export class PlanCache {
   readonly settings = new PlanSettingsPool();
-  #youngGeneration = new Map<number, Entry[]>();
-  #oldGeneration = new Map<number, Entry[]>();
-  /** The hashes of uncached texts that have been seen once. */
-  readonly #hashesSeenOnce = new LruCache<number, true>(MAX_HASHES_PER_GENERATION);
-  readonly #maxGenerationBytes: number;
-  #youngGenerationBytes = 0;
+  /** The next candidate for eviction is first. */
+  readonly #buckets = new Map<number, Bucket>();
+  readonly #seenStatements: LruCache<number, true>;
+  readonly #limitBytes: number;
+  #sizeBytes = 0;
   hits = 0;
   misses = 0;
 
   constructor(limitBytes: number) {
-    this.#maxGenerationBytes = limitBytes / 2;
+    this.#limitBytes = limitBytes;
+    this.#seenStatements = new LruCache(Math.max(MIN_SEEN_STATEMENTS, limitBytes / MIN_PLAN_BYTES));
     registerHeapCache(this);
   }
 
@@ -65,10 +75,9 @@ export class PlanCache {
    * estimates miss.
    */
   releaseMemory(): boolean {
-    const hadAny = this.#youngGeneration.size + this.#oldGeneration.size > 0;
-    this.#youngGeneration = new Map();
-    this.#oldGeneration = new Map();
-    this.#youngGenerationBytes = 0;
+    const hadAny = this.#buckets.size > 0;
+    this.#buckets.clear();
+    this.#sizeBytes = 0;
     return hadAny;
   }
 
@@ -76,19 +85,20 @@ export class PlanCache {
     normalized: NormalizedStatement,
     { types, values }: LiteralValues,
     settings: PlanSettings,
-    schemaVersion: number,
+    planner: SchemaSource,
   ): CachedStatement | undefined {
-    const entries = this.#entries(normalized.hash);
-    if (entries !== undefined) {
+    const bucket = this.#buckets.get(hashOfKey(normalized.hash, types, settings.id));
+    if (bucket !== undefined) {
+      bucket.wasUsed = true;
       let others = 0;
       let other: Entry | undefined;
-      for (const entry of entries) {
+      for (const entry of bucket.entries) {
         if (
-          entry.schemaVersion === schemaVersion &&
           entry.settings === settings &&
           sameTypes(entry.types, types) &&
           matchesUnparameterizedLiterals(entry, values) &&
-          normalized.matches(entry.skeleton)
+          normalized.matches(entry.skeleton) &&
+          entry.dependencies?.areCurrent(planner) === true
         ) {
           if (entry.fits === undefined || entry.fits(values)) {
             this.hits++;
@@ -108,32 +118,25 @@ export class PlanCache {
     return undefined;
   }
 
-  #entries(hash: number): Entry[] | undefined {
-    const young = this.#youngGeneration.get(hash);
-    if (young !== undefined) return young;
-    const old = this.#oldGeneration.get(hash);
-    if (old !== undefined) this.#put(hash, old);
-    return old;
-  }
-
-  #put(hash: number, entries: Entry[]): void {
-    const bytes = memoryOf(entries);
-    this.#youngGenerationBytes += bytes - memoryOf(this.#youngGeneration.get(hash) ?? []);
-    if (
-      this.#youngGeneration.size >= MAX_HASHES_PER_GENERATION ||
-      this.#youngGenerationBytes > this.#maxGenerationBytes
-    ) {
-      this.#oldGeneration = this.#youngGeneration;
-      this.#youngGeneration = new Map();
-      this.#youngGenerationBytes = bytes;
+  #put(hash: number, entries: readonly Entry[]): void {
+    const sizeBytes = entries.reduce((sum, { memoryBytes }) => sum + Math.max(memoryBytes, MIN_PLAN_BYTES), 0);
+    this.#sizeBytes += sizeBytes - (this.#buckets.get(hash)?.sizeBytes ?? 0);
+    this.#buckets.delete(hash);
+    for (const [oldestHash, oldest] of this.#buckets) {
+      if (this.#sizeBytes <= this.#limitBytes) break;
+      this.#buckets.delete(oldestHash);
+      if (oldest.wasUsed) this.#buckets.set(oldestHash, oldest);
+      else this.#sizeBytes -= oldest.sizeBytes;
+      oldest.wasUsed = false;
     }
-    this.#youngGeneration.set(hash, entries);
+    this.#buckets.set(hash, { entries, sizeBytes, wasUsed: false });
   }
 
-  /** Returns whether a plan for this hash should be cached, which is the case if the text has been seen before. */
-  shouldCache(hash: number): boolean {
-    if (this.#entries(hash) !== undefined || this.#hashesSeenOnce.entries.has(hash)) return true;
-    this.#hashesSeenOnce.set(hash, true);
+  /** Returns whether a plan should be cached, which is the case if any session has sent the text with these types. */
+  shouldCache(textHash: number, { types }: LiteralValues): boolean {
+    const hash = hashOfKey(textHash, types, 0);
+    if (this.#seenStatements.get(hash) === true) return true;
+    this.#seenStatements.set(hash, true);
     return false;
   }
 
@@ -142,27 +145,31 @@ export class PlanCache {
     key: { readonly hash: number; readonly skeleton: Uint8Array },
     { types, values }: LiteralValues,
     settings: PlanSettings,
-    schemaVersion: number,
+    planner: SchemaSource,
     statement: CachedStatement,
   ): void {
-    if (statement.memoryBytes > this.#maxGenerationBytes / 2) return;
+    if (statement.memoryBytes > this.#limitBytes / 4) return;
     const entry: Entry = {
       ...statement,
       skeleton: key.skeleton,
       settings,
-      schemaVersion,
+      dependencies: statement.plan.dependencies,
       types,
       fits: statement.plan.fits,
       fixed: statement.plan.fixedSlots.map((slot) => values[slot] ?? null),
     };
-    const known = this.#entries(key.hash)?.filter((other) => other.schemaVersion === schemaVersion) ?? [];
-    const variants = Math.min(MAX_PLANS_PER_STATEMENT, this.#maxGenerationBytes / statement.memoryBytes);
-    this.#put(key.hash, [entry, ...known].slice(0, variants));
+    const hash = hashOfKey(key.hash, types, settings.id);
+    const known = this.#buckets.get(hash)?.entries.filter(({ plan }) => isStillUsable(plan, planner)) ?? [];
+    const variants = Math.min(MAX_PLANS_PER_STATEMENT, this.#limitBytes / 2 / statement.memoryBytes);
+    this.#put(hash, [entry, ...known].slice(0, variants));
   }
 }
 
-function memoryOf(entries: readonly Entry[]): number {
-  return entries.reduce((sum, { memoryBytes }) => sum + memoryBytes, 0);
+/** The result is a small integer, which a Map stores without allocating. */
+function hashOfKey(textHash: number, types: readonly FieldType[], settingsId: number): number {
+  let hash = textHash;
+  for (const { length } of types) hash = Math.imul(hash, 0x01000193) ^ length;
+  return (Math.imul(hash, 0x01000193) ^ settingsId) & 0x3fffffff;
 }
 
 function sameTypes(left: readonly FieldType[], right: readonly FieldType[]): boolean {

@@ -5,6 +5,7 @@
 
 import type { Datum, FieldType } from '../../../engine/index.ts';
 import type { BoundParameter } from '../../protocol/mysql/session-port.ts';
+import type { SchemaSource } from '../../schema/catalog/plan-schema.ts';
 import type { ExecutablePlan } from '../../statement/statement-context.ts';
 import { MAX_PLANS_PER_STATEMENT, MAX_VALUE_SPECIFIC_PLANS } from './limits.ts';
 import type { PlanSettings } from './plan-settings.ts';
@@ -12,26 +13,26 @@ import type { PlanSettings } from './plan-settings.ts';
 /** A plan and the conditions for which it is valid. The plans of a statement form a list, newest first. */
 export interface CachedPlan {
   readonly plan: ExecutablePlan;
-  readonly schemaVersion: number;
   readonly settings: PlanSettings;
   readonly types: readonly FieldType[];
   readonly older: CachedPlan | undefined;
 }
 
 /** The execution for which a plan must be valid. */
-interface PlanLookupKey extends Pick<CachedPlan, 'schemaVersion' | 'settings'> {
+interface PlanLookupKey extends Pick<CachedPlan, 'settings'> {
+  readonly planner: SchemaSource;
   readonly parameters: readonly BoundParameter[];
   readonly values: readonly Datum[];
 }
 
 export function findCachedPlan(
   newest: CachedPlan | undefined,
-  { schemaVersion, settings, parameters, values }: PlanLookupKey,
+  { planner, settings, parameters, values }: PlanLookupKey,
 ): ExecutablePlan | undefined {
   let forOtherValues: ExecutablePlan | undefined;
   let count = 0;
   for (let known = newest; known !== undefined; known = known.older) {
-    if (known.schemaVersion !== schemaVersion || known.settings !== settings) continue;
+    if (known.settings !== settings || known.plan.dependencies?.areCurrent(planner) !== true) continue;
     if (!hasTypes(parameters, known.types)) continue;
     const { plan } = known;
     if (plan.fits === undefined || plan.fits(values)) return plan;
@@ -57,11 +58,19 @@ function isSameType(left: FieldType, right: FieldType | undefined): boolean {
   return fields.every((field) => left[field] === right[field]);
 }
 
+export function isStillUsable(plan: ExecutablePlan, planner: SchemaSource): boolean {
+  return plan.dependencies?.areCurrent(planner) === true && plan.isOutdated?.() !== true;
+}
+
 /** Returns the list with a new plan, and without the plans that can no longer be used. */
-export function withPlan(newest: CachedPlan | undefined, made: Omit<CachedPlan, 'older'>): CachedPlan {
+export function withPlan(
+  newest: CachedPlan | undefined,
+  made: Omit<CachedPlan, 'older'>,
+  planner: SchemaSource,
+): CachedPlan {
   const kept: CachedPlan[] = [];
   for (let known = newest; known !== undefined && kept.length < MAX_PLANS_PER_STATEMENT - 1; known = known.older) {
-    if (known.schemaVersion === made.schemaVersion && known.plan.isOutdated?.() !== true) kept.push(known);
+    if (isStillUsable(known.plan, planner)) kept.push(known);
   }
   return {
     ...made,

@@ -29,7 +29,7 @@ const SHARED_KINDS: ReadonlySet<Statement['kind']> = new Set(['query', 'insert',
 
 /** The metadata that preparing the statement produced. */
 export interface Description {
-  readonly schemaVersion: number;
+  readonly dependencies: ExecutablePlan['dependencies'];
   readonly parameterTypes: readonly (FieldType | undefined)[];
   readonly columns: readonly ResultColumn[];
   readonly needs: ExecutablePlan['needs'];
