@@ -35,6 +35,8 @@ export interface MemoryShares {
    */
   readonly planBytes: number;
   readonly keptPlansBytes: number;
+  /** The limit for the cache of optimizer statistics. */
+  readonly statisticsBytes: number;
   /**
    * The size of the largest single value or packet that can be processed. Several copies of it exist at the same time,
    * but only briefly, so it depends on the heap limit and not on the heap's share of the budget.
@@ -66,6 +68,7 @@ export function memoryShares({
     helperStatementsBytes: Math.floor(shared * 0.55),
     planBytes: Math.floor(shared * 0.35),
     keptPlansBytes: Math.floor(shared * 0.08),
+    statisticsBytes: Math.floor(shared * 0.08),
     valueBytes: Math.floor(allocatableHeapBytes(usableBytes) / 12),
     transactionKeysBytes: Math.floor(Math.max(MIN_TRANSACTION_BYTES, transactionBytes)),
     bufferBytes: Math.floor(

@@ -16,6 +16,7 @@ import { idAllocatorKeys } from './meta-keys.ts';
 import { inTransaction } from './metadata-transaction.ts';
 import { scanLatest } from './range-scans.ts';
 import { SchemaLeaseError } from './registration.ts';
+import type { TableStatistics } from './table-statistics.ts';
 
 const PREFIX = 'mshoal:hidden-table:';
 
@@ -26,6 +27,7 @@ interface HiddenTableRecord extends TableKey, JobLease {}
 interface CatalogServices {
   readonly storage: Storage;
   readonly leases: JobLeases;
+  readonly statistics: TableStatistics;
   readonly ids: Pick<IdAllocator, 'dropCachedRange'>;
 }
 
@@ -99,7 +101,8 @@ export class HiddenTables {
   }
 
   async #delete({ id, databaseId }: TableKey): Promise<void> {
-    const { storage, ids } = this.#catalogServices;
+    const { storage, ids, statistics } = this.#catalogServices;
+    statistics.forget(id);
     const counters = idAllocatorKeys({ id, databaseId });
     for (const key of counters) ids.dropCachedRange(key);
     const isDestroyed = await destroyImmediately(storage, [tableRange(id)]);

@@ -1,10 +1,8 @@
 /**
  * Per-table row counts and modification counts since the last ANALYZE, maintained by writers. Rolled-back changes still
  * count as modifications, which only makes the next automatic ANALYZE run earlier. Tables are identified by their
- * physical table id.
+ * physical table id. The catalog removes an entry together with its table.
  */
-
-const MAX_TABLES = 100_000;
 
 export interface TableChanges {
   /** The net change in the row count. */
@@ -52,10 +50,17 @@ export class TableStatistics {
     this.#addRowCounts(tableId, 0, rows);
   }
 
+  /**
+   * Sets a guess for a table that gained or lost an unknown number of rows. All its rows count as changed, which makes an
+   * automatic ANALYZE due, also after a restart.
+   */
+  recordGuess(tableId: number, rows: number): void {
+    this.#addRowCounts(tableId, rows - (this.rows(tableId) ?? rows), Math.max(rows, 1));
+  }
+
   #addRowCounts(tableId: number, rows: number, changed: number): void {
     if (changed === 0) return;
     const count = this.#rowCountersOf(tableId);
-    if (count === undefined) return;
     count.rows += rows;
     count.changed += changed;
     count.newRows += rows;
@@ -64,9 +69,9 @@ export class TableStatistics {
     this.#changedTableIds.add(tableId);
   }
 
-  #rowCountersOf(tableId: number): RowCounters | undefined {
+  #rowCountersOf(tableId: number): RowCounters {
     let count = this.#tables.get(tableId);
-    if (count === undefined && this.#tables.size < MAX_TABLES) {
+    if (count === undefined) {
       count = { isKnown: this.knowsAll, rows: 0, changed: 0, newRows: 0, newChanges: 0 };
       this.#tables.set(tableId, count);
     }
@@ -76,7 +81,6 @@ export class TableStatistics {
   /** Loads a table's persisted counts, which exclude the local changes that `takeChanges` has yet to return. */
   load(tableId: number, rows: number | undefined, changed: number): void {
     const count = this.#rowCountersOf(tableId);
-    if (count === undefined) return;
     count.isKnown = rows !== undefined;
     count.rows = (rows ?? 0) + count.newRows;
     count.changed = changed + count.newChanges;
@@ -91,7 +95,6 @@ export class TableStatistics {
   /** Records that the table had `rows` rows when `mark` was taken. Later changes are added on top. */
   recordRecount(tableId: number, rows: number, mark: TableChanges): void {
     const count = this.#rowCountersOf(tableId);
-    if (count === undefined) return;
     count.isKnown = true;
     count.rows += rows - mark.rows;
     count.changed -= mark.changed;
@@ -114,6 +117,7 @@ export class TableStatistics {
     return taken;
   }
 
+  /** Removes the entry of an id that is no longer a table's. */
   forget(tableId: number): void {
     this.#tables.delete(tableId);
     this.#changedTableIds.delete(tableId);

@@ -3,16 +3,21 @@
 import { LruCache } from '../../../base/index.ts';
 import type { CollectedTable } from './collected-table.ts';
 
-/** The limit for the keys in all cached distributions, which amounts to some tens of megabytes. */
-const MAX_CACHED_VALUE_KEYS = 400_000;
+/** The approximate heap for the objects of a table, a column or an index, and for a value apart from its key. */
+const OBJECT_BYTES = 400;
+const VALUE_BYTES = 48;
 
 /** Returns a cache by table identity. */
-export function newStatisticsCache(): LruCache<number, CollectedTable> {
-  return new LruCache(MAX_CACHED_VALUE_KEYS, { weigh: countValueKeys });
+export function newStatisticsCache(limitBytes: number): LruCache<number, CollectedTable> {
+  return new LruCache(limitBytes, { weigh: sizeBytesOf });
 }
 
-function countValueKeys({ columns }: CollectedTable): number {
-  let keys = 1;
-  for (const { distribution } of columns.values()) keys += distribution.frequent.length + distribution.bounds.length;
-  return keys;
+function sizeBytesOf({ columns, indexes }: CollectedTable): number {
+  let bytes = (1 + columns.size + indexes.size) * OBJECT_BYTES;
+  for (const { distribution, histogram = '' } of columns.values()) {
+    bytes += histogram.length;
+    for (const { key } of distribution.frequent) bytes += VALUE_BYTES + key.length;
+    for (const key of distribution.bounds) bytes += VALUE_BYTES + key.length;
+  }
+  return bytes;
 }

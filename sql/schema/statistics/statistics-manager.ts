@@ -7,6 +7,8 @@
 import {
   defined,
   type Env,
+  type LruCache,
+  memoryShares,
   type Priority,
   pause,
   reportIfBug,
@@ -24,16 +26,18 @@ import {
   type TableInfo,
 } from '../../../engine/index.ts';
 import { TransactionError } from '../../../tikv-lite/index.ts';
-import type { Catalog } from '../catalog/catalog.ts';
+import type { Catalog, SchemaListener } from '../catalog/catalog.ts';
 import { allTables } from '../catalog/catalog-snapshot.ts';
 import { decodeRecord, encodeRecord } from '../catalog/json-records.ts';
 import { tableRowCountKey, tableRowCountsRange, tableStatisticsKey } from '../catalog/meta-keys.ts';
 import { inTransaction } from '../catalog/metadata-transaction.ts';
 import { pagesOf } from '../catalog/range-scans.ts';
+import { BulkLoadDetector } from './bulk-loads.ts';
 import { collectTableStatistics } from './collect-table.ts';
 import { newStatisticsCache } from './collected-cache.ts';
 import { CollectedEstimates } from './collected-estimates.ts';
 import { type CollectedTable, decodeTableStatistics, encodeTableStatistics, keyTypeOf } from './collected-table.ts';
+import { RowCountPoller } from './count-poller.ts';
 import { DefaultEstimates } from './default-estimates.ts';
 import { StatementPlanValues, type TableState } from './plan-values.ts';
 import type { TableRowCount } from './table-count.ts';
@@ -53,21 +57,8 @@ const REFRESH_INTERVAL_MS = 10_000;
 const MIN_REANALYZE_SECONDS = 10;
 /** The interval is also at least this multiple of the last collection's work time, however fast the table grows. */
 const ANALYZE_COOLDOWN_FACTOR = 50;
-/**
- * A table that changes by this fraction during a short observation is being loaded, so its statistics would soon be
- * stale.
- */
-const BULK_LOAD_CHANGE_FRACTION = 0.01;
-const BULK_LOAD_CHECKS = 10;
-const BULK_LOAD_CHECK_MS = 50;
-/** The longest time that a collection is postponed during a load. */
-const MAX_BULK_LOAD_WAIT_SECONDS = 60;
-/**
- * Rows are counted before they are committed, so a collection during a long transaction would erase them from the count.
- * If this fraction of the table has changed, it waits for the transactions that write the table, up to the given time.
- */
-const UNCOMMITTED_ROWS_FRACTION = 0.5;
-const MAX_UNCOMMITTED_WAIT_SECONDS = 3_600;
+/** A small table is collected within one time slice, so a series of them would never yield otherwise. */
+const PAUSE_BETWEEN_TABLES_MS = 10;
 const ANALYZE_LEASE_SECONDS = 300;
 /** Sample sizes. Background collections use the smaller one, because a larger sample would slow down writers. */
 const ANALYZE_SAMPLE_ROWS = 30_000;
@@ -97,7 +88,7 @@ interface AnalyzeOptions {
 
 export class StatisticsManager {
   readonly #options: StatisticsManagerOptions;
-  readonly #cache = newStatisticsCache();
+  readonly #cache: LruCache<number, CollectedTable>;
   /** The stored counts, by table id. */
   readonly #rowCounts = new Map<number, TableRowCount>();
   /** By identity. */
@@ -106,8 +97,13 @@ export class StatisticsManager {
   readonly #analyzeDurationsMs = new Map<number, number>();
   /** Tables that may need new statistics. */
   readonly #analyzeCandidates = new Set<number>();
-  /** When a table's collection was first postponed because of a load. */
-  readonly #bulkLoadStartTimes = new Map<number, number>();
+  /** Tables whose count is stored in the next round even if no row changes. */
+  readonly #unstoredTables = new Set<number>();
+  /** Ids that have a stored count, but no table in the schema. */
+  readonly #missingTables = new Set<number>();
+  readonly #bulkLoads: BulkLoadDetector;
+  /** Undefined on a single server. */
+  readonly #poller: RowCountPoller | undefined;
   #timer: TimerHandle | undefined;
   #nextRefreshAtMs = Number.POSITIVE_INFINITY;
   #isRunning = false;
@@ -122,6 +118,9 @@ export class StatisticsManager {
 
   private constructor(options: StatisticsManagerOptions) {
     this.#options = options;
+    this.#cache = newStatisticsCache(memoryShares(options.env.host).statisticsBytes);
+    this.#bulkLoads = new BulkLoadDetector(options.env, options.catalog);
+    this.#poller = options.isShared ? new RowCountPoller() : undefined;
   }
 
   /** Reads the row counts. Tables without one are counted soon after `start`. */
@@ -130,7 +129,47 @@ export class StatisticsManager {
     const { statistics } = options.catalog;
     await manager.reload();
     statistics.onChange = () => manager.#scheduleRefresh(FIRST_REFRESH_DELAY_MS);
+    options.catalog.listeners.add(manager.#onSchemaChange);
     return manager;
+  }
+
+  readonly #onSchemaChange: SchemaListener = ({ removed, added }) => {
+    for (const { id } of removed.map(({ info }) => info)) {
+      if (this.#tableOf(id) !== undefined) continue;
+      if (this.#rowCounts.has(id)) this.#missingTables.add(id);
+      this.#forgetTable(id);
+    }
+    for (const { info } of added) this.#checkCountIsStored(info);
+    if (this.#missingTables.size + this.#unstoredTables.size > 0) this.#scheduleRefresh(REFRESH_INTERVAL_MS);
+  };
+
+  /** A table that got a new key range keeps its statistics, and one that was filled before it was published has rows. */
+  #checkCountIsStored(table: TableInfo): void {
+    const hasFigures =
+      this.#lastCollections.has(stableTableId(table)) || this.#options.catalog.statistics.changes(table.id) > 0;
+    if (hasFigures && !this.#rowCounts.has(table.id)) this.#unstoredTables.add(table.id);
+  }
+
+  /** Returns undefined for an id that EXCHANGE PARTITION has passed to a partition. */
+  #tableOf(id: number): TableInfo | undefined {
+    const table = this.#options.catalog.snapshot().tableById(id);
+    return table?.id === id ? table : undefined;
+  }
+
+  #noteStoredCount(count: TableRowCount): void {
+    this.#rowCounts.set(count.table, count);
+    this.#unstoredTables.delete(count.table);
+    if (this.#tableOf(count.table) !== undefined) return;
+    this.#missingTables.add(count.table);
+    this.#scheduleRefresh(REFRESH_INTERVAL_MS);
+  }
+
+  #forgetTable(id: number): void {
+    this.#options.catalog.statistics.forget(id);
+    this.#unstoredTables.delete(id);
+    this.#analyzeCandidates.delete(id);
+    this.#analyzeDurationsMs.delete(id);
+    this.#bulkLoads.forget(id);
   }
 
   /** Starts the background rounds. `isAutomatic` returns innodb_stats_auto_recalc. */
@@ -148,6 +187,7 @@ export class StatisticsManager {
     for (const table of storedTables(catalog)) {
       const count = this.#rowCounts.get(table.id);
       if (count?.rows === undefined) statistics.load(table.id, undefined, 0);
+      this.#checkCountIsStored(table);
       const isDoubtful = count?.rows === undefined || (count.open === true && !isShared);
       if (isDoubtful || isOutdated(count.rows ?? 0, count.changed)) this.#analyzeCandidates.add(table.id);
     }
@@ -157,12 +197,13 @@ export class StatisticsManager {
 
   #scheduleFirstRefresh(): void {
     if (this.#analyzeCandidates.size > 0) this.#scheduleRefresh(FIRST_REFRESH_DELAY_MS);
-    else if (this.#options.isShared) this.#scheduleRefresh(REFRESH_INTERVAL_MS);
+    else if (this.#options.isShared || this.#missingTables.size > 0) this.#scheduleRefresh(REFRESH_INTERVAL_MS);
   }
 
   /* ------------------------------------------------------------------ estimates */
 
   stateOf(table: TableInfo): TableState {
+    this.#poller?.noteUse(table.id);
     const rows = this.#options.catalog.statistics.rows(table.id) ?? DEFAULT_ROW_COUNT;
     const identity = stableTableId(table);
     // Statistics that are still loading do not count, because the plan did not use them.
@@ -235,6 +276,7 @@ export class StatisticsManager {
 
   /** Returns the statistics that users see. */
   summary(table: TableInfo): TableSummary {
+    this.#poller?.noteUse(table.id);
     this.#lookForNewIndexes(table);
     const last = this.#lastCollections.get(stableTableId(table));
     const rows = this.#options.catalog.statistics.rows(table.id) ?? last?.summary?.rows ?? 0;
@@ -333,7 +375,7 @@ export class StatisticsManager {
       transaction.put(tableStatisticsKey(identity), encodeTableStatistics(collected));
       transaction.put(tableRowCountKey(table.id), encodeRecord(count));
     });
-    this.#rowCounts.set(table.id, count);
+    this.#noteStoredCount(count);
     this.#lastCollections.set(identity, count);
     this.#cache.set(identity, collected);
     this.epoch++;
@@ -395,7 +437,7 @@ export class StatisticsManager {
 
   async #refreshOnce(): Promise<void> {
     const { isShared } = this.#options;
-    if (isShared) await this.#readRowCounts();
+    await this.#pollRowCounts();
     const hadChanges = await this.#writeRowCounts(true);
     await this.#forgetDroppedTables();
     await this.#refreshStale();
@@ -404,19 +446,33 @@ export class StatisticsManager {
   }
 
   async #readRowCounts(): Promise<void> {
-    const { storage, statistics } = this.#options.catalog;
+    const { storage } = this.#options.catalog;
     const scanner = storage.snapshot(await storage.currentTs()).scan(tableRowCountsRange, {});
-    for await (const page of pagesOf(scanner)) {
-      for (const { value } of page) {
-        const { value: count, wasRepaired } = validateCount(decodeRecord(value));
-        if (wasRepaired) this.#analyzeCandidates.add(count.table);
-        this.#rowCounts.set(count.table, count);
-        statistics.load(count.table, count.rows, count.changed);
-        if (count.collected <= (this.#lastCollections.get(count.identity)?.collected ?? 0)) continue;
-        this.#lastCollections.set(count.identity, count);
-        this.#cache.delete(count.identity);
-      }
-    }
+    for await (const page of pagesOf(scanner)) for (const { value } of page) this.#loadRowCount(value);
+  }
+
+  async #pollRowCounts(): Promise<void> {
+    if (this.#poller === undefined) return;
+    const { storage } = this.#options.catalog;
+    for await (const page of this.#poller.poll(storage.snapshot(await storage.currentTs())))
+      for (const value of page) this.#loadRowCount(value);
+    // The cached plans that are in use check their tables again, which also marks those for the next poll.
+    this.epoch++;
+  }
+
+  #loadRowCount(stored: Uint8Array): void {
+    const { value: count, wasRepaired } = validateCount(decodeRecord(stored));
+    if (wasRepaired) this.#analyzeCandidates.add(count.table);
+    this.#noteStoredCount(count);
+    this.#options.catalog.statistics.load(count.table, count.rows, count.changed);
+    this.#noteCollection(count);
+  }
+
+  /** Switches to the statistics that a stored count refers to, if they are newer. */
+  #noteCollection(count: TableRowCount): void {
+    if (count.collected <= (this.#lastCollections.get(count.identity)?.collected ?? 0)) return;
+    this.#lastCollections.set(count.identity, count);
+    this.#cache.delete(count.identity);
   }
 
   /** Stores the changed counts and returns true if there were any. `isOpen` means that more changes may follow. */
@@ -424,21 +480,17 @@ export class StatisticsManager {
     const { catalog, isShared } = this.#options;
     const changes = new Map(catalog.statistics.takeChanges());
     const same = { rows: 0, changed: 0 };
-    for (const [id, { open }] of this.#rowCounts)
-      if (!isOpen && open === true && !changes.has(id)) changes.set(id, same);
-    // A table that got a new key range keeps its statistics, so store a count under the new id.
-    for (const { id, identity } of storedTables(catalog)) {
-      if (identity !== undefined && this.#lastCollections.has(identity) && !this.#rowCounts.has(id) && !changes.has(id))
-        changes.set(id, same);
-    }
+    if (!isOpen) for (const [id, { open }] of this.#rowCounts) if (open === true) this.#unstoredTables.add(id);
+    for (const id of this.#unstoredTables) if (!changes.has(id)) changes.set(id, same);
     if (changes.size === 0) return false;
     const written = await inTransaction(catalog.storage, async (transaction) => {
       const counts: TableRowCount[] = [];
       for (const [id, { rows, changed }] of changes) {
-        const table = catalog.snapshot().tableById(id);
+        const table = this.#tableOf(id);
         if (table === undefined) continue;
         const value = isShared ? await transaction.get(tableRowCountKey(id)) : undefined;
         const before = value === undefined ? this.#rowCounts.get(id) : validateCount(decodeRecord(value)).value;
+        if (isShared && before !== undefined) this.#noteCollection(before);
         const last = this.#lastCollections.get(stableTableId(table));
         const count: TableRowCount = {
           table: id,
@@ -457,7 +509,7 @@ export class StatisticsManager {
     });
     this.epoch++;
     for (const count of written) {
-      this.#rowCounts.set(count.table, count);
+      this.#noteStoredCount(count);
       if (isOutdated(count.rows ?? 0, count.changed)) this.#analyzeCandidates.add(count.table);
     }
     return written.length > 0;
@@ -465,45 +517,52 @@ export class StatisticsManager {
 
   /** Deletes the counts and statistics of dropped tables. */
   async #forgetDroppedTables(): Promise<void> {
-    const { catalog, isShared } = this.#options;
-    const tables = storedTables(catalog);
-    const ids = new Set<number>(tables.map(({ id }) => id));
-    const identities = new Set<number>(tables.map(stableTableId));
-    // Ids are allocated in order, so an id above all known ones may belong to a table that this gateway has not seen yet.
-    const isDropped = (id: number): boolean => !ids.has(id) && (!isShared || tables.some((table) => table.id > id));
-    const gone = [...this.#rowCounts.values()].filter(({ table }) => isDropped(table));
-    if (gone.length === 0) return;
+    if (this.#missingTables.size === 0) return;
+    const { catalog } = this.#options;
+    const ids = [...this.#missingTables];
+    // A count may belong to a table that another gateway has just created.
+    const schema = await catalog.reload();
+    const gone = ids.filter((id) => this.#tableOf(id) === undefined).flatMap((id) => this.#rowCounts.get(id) ?? []);
+    const identities = gone.map(({ identity }) => identity).filter((id) => schema.tableByIdentity(id) === undefined);
+    // The count of a replaced table is the only link to its statistics until its successor has one.
+    const replaced = gone.filter(({ identity }) => this.#unstoredTables.has(schema.tableByIdentity(identity)?.id ?? 0));
+    const kept = new Set(replaced.map(({ table }) => table));
+    const deleted = gone.map(({ table }) => table).filter((id) => !kept.has(id));
     await inTransaction(catalog.storage, (transaction) => {
-      for (const { table, identity } of gone) {
-        transaction.delete(tableRowCountKey(table));
-        if (!identities.has(identity)) transaction.delete(tableStatisticsKey(identity));
-      }
+      for (const id of deleted) transaction.delete(tableRowCountKey(id));
+      for (const identity of identities) transaction.delete(tableStatisticsKey(identity));
     });
-    for (const { table, identity } of gone) {
-      this.#rowCounts.delete(table);
-      catalog.statistics.forget(table);
-      this.#analyzeCandidates.delete(table);
-      this.#analyzeDurationsMs.delete(table);
-      this.#bulkLoadStartTimes.delete(table);
-      if (identities.has(identity)) continue;
+    for (const id of ids) if (!kept.has(id)) this.#missingTables.delete(id);
+    for (const id of deleted) {
+      this.#rowCounts.delete(id);
+      // FLASHBACK may have brought the table back meanwhile.
+      if (this.#tableOf(id) === undefined) this.#forgetTable(id);
+      else this.#scheduleAnalyze(id);
+    }
+    for (const identity of identities) {
       this.#lastCollections.delete(identity);
       this.#cache.delete(identity);
     }
   }
 
+  /** Stops after one interval, so that a long list of tables does not keep the row counts from being stored. */
   async #refreshStale(): Promise<void> {
-    const { env, catalog } = this.#options;
-    for (const tableId of [...this.#analyzeCandidates]) {
-      if (this.#isClosed || this.#isAutoAnalyzeEnabled?.() !== true) return;
-      const table = catalog.snapshot().tableById(tableId);
-      const nowSeconds = env.clock.nowMs() / 1000;
-      const quietSeconds = Math.max(
-        MIN_REANALYZE_SECONDS,
-        ((this.#analyzeDurationsMs.get(tableId) ?? 0) * ANALYZE_COOLDOWN_FACTOR) / 1000,
-      );
-      const isFresh = nowSeconds - (this.#rowCounts.get(tableId)?.collected ?? 0) < quietSeconds;
-      if (table !== undefined && isFresh) continue;
-      if (table !== undefined && (await this.#isBulkLoading(tableId, nowSeconds))) continue;
+    const { clock } = this.#options.env;
+    const mustStop = (): boolean => this.#isClosed || this.#isAutoAnalyzeEnabled?.() !== true;
+    if (mustStop()) return;
+    const due = [...this.#analyzeCandidates].filter((id) => !this.#isRecentlyCollected(id));
+    const observations = await this.#bulkLoads.observe(due, mustStop);
+    const deadlineMs = clock.monotonicMs() + REFRESH_INTERVAL_MS;
+    for (const observation of observations) {
+      if (mustStop()) return;
+      const { tableId } = observation;
+      const table = this.#tableOf(tableId);
+      const nowSeconds = clock.nowMs() / 1000;
+      if (
+        table !== undefined &&
+        (this.#isRecentlyCollected(tableId) || this.#bulkLoads.isLoading(observation, nowSeconds))
+      )
+        continue;
       this.#analyzeCandidates.delete(tableId);
       if (table === undefined || !(await this.#acquireAnalyzeLease(table, nowSeconds))) continue;
       await this.#collectStatistics(table, {
@@ -511,28 +570,15 @@ export class StatisticsManager {
         wantedRows: AUTO_ANALYZE_SAMPLE_ROWS,
         checkInterrupted: () => this.#checkOpen(),
       });
+      if (clock.monotonicMs() >= deadlineMs) return;
+      await pause(this.#options.env.timers, PAUSE_BETWEEN_TABLES_MS);
     }
   }
 
-  /** Returns true if the table is being loaded. A collection would then slow down the writers and be stale at once. */
-  async #isBulkLoading(tableId: number, nowSeconds: number): Promise<boolean> {
-    const { env, catalog } = this.#options;
-    const since = this.#bulkLoadStartTimes.get(tableId) ?? nowSeconds;
-    const before = catalog.statistics.changes(tableId);
-    const writers = catalog.metadataLocks.writersOf(tableId);
-    for (let step = 0; step < BULK_LOAD_CHECKS && !this.#isClosed; step++) await pause(env.timers, BULK_LOAD_CHECK_MS);
-    const rows = catalog.statistics.rows(tableId) ?? 0;
-    const changed = catalog.statistics.changes(tableId) - before;
-    const isGrowing =
-      changed > 0 && changed > rows * BULK_LOAD_CHANGE_FRACTION && nowSeconds - since < MAX_BULK_LOAD_WAIT_SECONDS;
-    const isUncommitted =
-      before > rows * UNCOMMITTED_ROWS_FRACTION &&
-      nowSeconds - since < MAX_UNCOMMITTED_WAIT_SECONDS &&
-      writers.some((writer) => catalog.metadataLocks.holdsSharedLock(writer, tableId));
-    const isFilling = isGrowing || isUncommitted;
-    if (isFilling) this.#bulkLoadStartTimes.set(tableId, since);
-    else this.#bulkLoadStartTimes.delete(tableId);
-    return isFilling;
+  #isRecentlyCollected(tableId: number): boolean {
+    const cooldownSeconds = ((this.#analyzeDurationsMs.get(tableId) ?? 0) * ANALYZE_COOLDOWN_FACTOR) / 1000;
+    const ageSeconds = this.#options.env.clock.nowMs() / 1000 - (this.#rowCounts.get(tableId)?.collected ?? 0);
+    return ageSeconds < Math.max(MIN_REANALYZE_SECONDS, cooldownSeconds);
   }
 
   /** Claims the collection, so that only one gateway runs it. */
@@ -564,6 +610,7 @@ export class StatisticsManager {
     this.#isClosed = true;
     this.#timer?.cancel();
     this.#options.catalog.statistics.onChange = undefined;
+    this.#options.catalog.listeners.delete(this.#onSchemaChange);
     await this.#pendingWork;
     // If this fails, the tables are counted again after the next start.
     await this.#writeRowCounts(false).catch(reportIfBug);

@@ -52,10 +52,19 @@ export async function exchangePartition(
   checkTablesExchangeable(context, table, other);
   const old = (partitionLeaves(partitioning)[at] as { readonly id: TableId }).id;
   const pair = { database, table, partitioning, at, old, other };
+  const { catalog } = context;
+  const [rows = 0, enteringRows = 0] = [table, other.table].map(({ id }) => catalog.statistics.rows(id));
   if (isStoredAlike(table, other.table)) await swapRanges(context, pair, action);
   else await exchangeByCopying(context, pair);
-  context.catalog.statistics.forget(table.id);
-  context.catalog.statistics.forget(other.table.id);
+  const leavingRows = Math.ceil(rows / partitionLeaves(partitioning).length);
+  guessRowCount(context, pair, rows - leavingRows + enteringRows);
+  guessRowCount(context, other, leavingRows);
+}
+
+/** The table is found by its name, because the exchange may have given it a new id. */
+function guessRowCount({ catalog }: DdlContext, { database, table }: WrittenTable, rows: number): void {
+  const current = catalog.snapshot().table(database, table.name);
+  if (current !== undefined) catalog.statistics.recordGuess(current.id, rows);
 }
 
 interface ExchangedPair extends WrittenTable {

@@ -56,7 +56,8 @@ export interface ExchangePartitionSteps {
 
 export async function replacePartitions(context: DdlContext, change: PartitionChange): Promise<void> {
   const { job, catalog, withoutWriters = (alone) => alone() } = context;
-  const { database, table, dropped, exchange } = change;
+  const { database, table, dropped } = change;
+  const rows = catalog.statistics.rows(table.id) ?? 0;
   const mayRunOnline = job !== undefined && context.features.has('global-indexes');
   if (mayRunOnline && (job.job?.work !== undefined || !(await affectsFewRows(context, change)))) {
     const copy = await prepareOnlineCopy(context, copyPlan(context, change));
@@ -69,9 +70,10 @@ export async function replacePartitions(context: DdlContext, change: PartitionCh
       await replaceWithWritersBlocked(context, change);
     });
   }
-  // The number of rows that came and went is unknown, so the row count is invalidated.
-  if (dropped.length > 0) catalog.statistics.forget(table.id);
-  if (exchange !== undefined) catalog.statistics.forget(catalog.snapshot().table(database, table.name)?.id ?? table.id);
+  const { id } = catalog.snapshot().table(database, table.name) ?? table;
+  // The rows of single partitions are not counted, so the old estimate stays until the table is analyzed.
+  if (dropped.length > 0 || id !== table.id)
+    catalog.statistics.recordGuess(id, dropped.length === physicalIds(table).length ? 0 : rows);
 }
 
 async function affectsFewRows(
