@@ -160,7 +160,7 @@ export async function openSql(given: SqlOptions): Promise<SqlLayer> {
   const sessions = new SqlSessionFactory(context);
   const jobs = new DdlJobRunner(env, catalog, sessions, options.onBackfillFailure);
   jobs.start();
-  const events = new EventScheduler(context, catalog, sessions, options.onEventFailure);
+  const events = new EventScheduler(context, catalog, sessions, options);
   events.start();
   const expiry = new TtlScheduler(context, catalog, sessions, options.logger);
   expiry.start();

@@ -60,13 +60,30 @@ export function dueAt(event: EventInfo, now: number, zone: TimeZone): number | u
   const until = ends === undefined ? now : Math.min(now, ends);
   const { months, seconds } = intervalOf(every);
   let due = starts;
-  if (months > 0) {
-    const distance = (until - starts) / (31 * 86_400);
-    let steps = Math.max(0, Math.floor(distance / months));
-    while (addMonthsInZone(starts, (steps + 1) * months, zone) <= until) steps++;
-    due = addMonthsInZone(starts, steps * months, zone);
-  } else if (seconds > 0) due = starts + Math.floor((until - starts) / seconds) * seconds;
+  if (months > 0) due = addMonthsInZone(starts, elapsedMonths(starts, until, months, zone), zone);
+  else if (seconds > 0) due = starts + Math.floor((until - starts) / seconds) * seconds;
   return due <= until ? due : undefined;
+}
+
+/** Returns the largest multiple of `step` months that fits between the two times. */
+function elapsedMonths(starts: number, until: number, step: number, zone: TimeZone): number {
+  let months = step * Math.max(0, Math.floor((until - starts) / (31 * 86_400) / step));
+  while (addMonthsInZone(starts, months + step, zone) <= until) months += step;
+  return months;
+}
+
+/** Returns the first due time after `now`, or the end of the schedule if that is earlier. */
+export function nextDueOrEnd(event: EventInfo, now: number, zone: TimeZone): number {
+  const { at, every, starts = 0, ends = Number.POSITIVE_INFINITY } = event;
+  if (every === undefined) return at ?? ends;
+  if (starts > now) return starts;
+  const { months, seconds } = intervalOf(every);
+  const next =
+    months > 0
+      ? addMonthsInZone(starts, elapsedMonths(starts, now, months, zone) + months, zone)
+      : starts + (Math.floor((now - starts) / seconds) + 1) * seconds;
+  // An interval of less than a second, or one beyond the calendar, gives NaN.
+  return next < ends ? next : ends;
 }
 
 /** Returns whether the event will never be due again. */
