@@ -33,6 +33,7 @@ import { runReplication } from './replication/main.ts';
 import { runRpc } from './rpc/main.ts';
 import { runSchemaChanges } from './schema-changes/main.ts';
 import { runStatements } from './statements/main.ts';
+import { runTenants } from './tenants/main.ts';
 import { runTikv } from './tikv/main.ts';
 import { runTimestampsBench } from './timestamps/main.ts';
 import { runCh } from './tpcc/ch.ts';
@@ -74,6 +75,7 @@ const benchmarks: Readonly<Record<string, (argv: readonly string[]) => Promise<n
   'schema-changes': runSchemaChanges,
   'slow-reads': runSlowReads,
   steady: runSteady,
+  tenants: runTenants,
   tikv: runTikv,
   timestamps: runTimestampsBench,
   tpcc: runTpcc,
