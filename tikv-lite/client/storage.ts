@@ -215,6 +215,8 @@ export interface TransactionOptions {
   readonly features?: ActiveFeatures | undefined;
   /** How long `flushWriteIntents` and the commit of a large transaction wait for range locks. The default is 50 seconds. */
   readonly lockWaitTimeoutMs?: (() => number) | undefined;
+  /** Called when a wait for another transaction's lock has ended, with or without the lock. */
+  readonly onLockWait?: ((waitedMs: number) => void) | undefined;
   /** Without a bound, the transaction may commit at any time. */
   readonly commitBound?: CommitTsUpperBound | undefined;
   /** Which replicas serve snapshot reads. Locks and current reads always go to leaders. */

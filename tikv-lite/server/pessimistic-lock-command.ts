@@ -52,9 +52,10 @@ export async function lockPessimistically(
     taken.push(reply);
   }
   const attachedCount = taken[0]?.attachedCount ?? 0;
+  const hasWaited = taken.some((reply) => reply.hasWaited === true);
   return allowLockWithConflict
-    ? response({ attachedCount, results: taken.map(keyResultToProto) })
-    : response({ attachedCount, ...lockedValuesToProto(request, taken) });
+    ? response({ attachedCount, hasWaited, results: taken.map(keyResultToProto) })
+    : response({ attachedCount, hasWaited, ...lockedValuesToProto(request, taken) });
 }
 
 /** Returns whether the request has several keys with the same options and needs no per-key results. */
@@ -115,6 +116,7 @@ function response(fields: Partial<kvrpcpb.PessimisticLockResponse>): kvrpcpb.Pes
     notFounds: [],
     results: [],
     attachedCount: 0,
+    hasWaited: false,
     ...fields,
   };
 }

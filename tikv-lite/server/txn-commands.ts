@@ -228,8 +228,12 @@ export function txnCommands(kv: KvService, store: RegionsOfStore, logger: Logger
       const context = contextFromProto(request.context);
       const reply = await kv.handle(context, 'lockRanges', [lockRangesFromProto(request), request.waitMs]);
       return reply.kind === 'locked'
-        ? { mayHaveChanged: reply.mayHaveChanged, attachedCount: reply.attachedCount ?? 0 }
-        : { error: keyErrorToProto(reply.error), mayHaveChanged: false, attachedCount: 0 };
+        ? {
+            mayHaveChanged: reply.mayHaveChanged,
+            attachedCount: reply.attachedCount ?? 0,
+            hasWaited: reply.hasWaited === true,
+          }
+        : { error: keyErrorToProto(reply.error), mayHaveChanged: false, attachedCount: 0, hasWaited: false };
     }),
     scanRanges: answering(kvrpcpb.ScanRangesResponse, async (request: kvrpcpb.ScanRangesRequest) =>
       pagesToProto(await kv.handle(contextFromProto(request.context), 'scanRanges', [scanRangesFromProto(request)])),

@@ -105,6 +105,7 @@ export class LeaderLocks {
     let result = isPromise(first) ? await first : first;
     /** The transaction for which the request waited when it was last woken. */
     let awaitedTs: Ts | undefined;
+    let hasWaited = false;
     while (result.kind !== 'locked' && result.kind !== 'failed') {
       if (result.kind === 'persist') {
         result = await this.#lockThroughRaft(request);
@@ -138,15 +139,15 @@ export class LeaderLocks {
         const { waitChain } = outcome;
         return { kind: 'failed', error: { kind: 'deadlock', key, lockTs: holderTs, waitChain } };
       }
+      hasWaited ||= holderTs !== NO_TS;
       awaitedTs = outcome.kind === 'woken' ? outcome.holderTs : undefined;
       if (awaitedTs === undefined && result.kind !== 'busy') return this.#lockFailureReply(key, result);
       result = await this.#tryUnlatched(request);
     }
-    if (result.kind === 'locked' && result.lock !== undefined) {
-      this.#context.waits.holderChanged(key, startTs);
-      return toLockReply(result);
-    }
-    return this.#wakeNextWaiter(key, awaitedTs, toLockReply(result));
+    const reply = toLockReply(result);
+    if (result.kind === 'locked' && result.lock !== undefined) this.#context.waits.holderChanged(key, startTs);
+    else this.#wakeNextWaiter(key, awaitedTs, reply);
+    return hasWaited && reply.kind === 'locked' ? { hasWaited, ...reply } : reply;
   }
 
   #lockFailureReply(key: Key, result: BlockedAttempt): PessimisticLockReply {

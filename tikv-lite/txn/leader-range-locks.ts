@@ -31,6 +31,7 @@ import type {
 const MAX_HELD_LOCKS = 1 << 19;
 const LOCKED_UNCHANGED_REPLY: RangeLockReply = { kind: 'locked', mayHaveChanged: false };
 const LOCKED_CHANGED_REPLY: RangeLockReply = { kind: 'locked', mayHaveChanged: true };
+const LOCKED_AFTER_WAIT_REPLY: RangeLockReply = { kind: 'locked', mayHaveChanged: true, hasWaited: true };
 
 interface Blocker extends Conflict {
   /** The lock on the key, if that is the obstacle. */
@@ -194,9 +195,11 @@ export class LeaderRangeLocks {
   #grant(request: RangeLockRequest, hasWaited: boolean): ValueOrPromise<RangeLockReply> {
     const { locks, intents, startTs, readTs } = request;
     const reply = (): ValueOrPromise<RangeLockReply> =>
-      chain(hasWaited || (readTs !== NO_TS && this.#checks.mayHaveChanged(locks, readTs, startTs)), (isChanged) =>
-        isChanged ? LOCKED_CHANGED_REPLY : LOCKED_UNCHANGED_REPLY,
-      );
+      hasWaited
+        ? LOCKED_AFTER_WAIT_REPLY
+        : chain(readTs !== NO_TS && this.#checks.mayHaveChanged(locks, readTs, startTs), (isChanged) =>
+            isChanged ? LOCKED_CHANGED_REPLY : LOCKED_UNCHANGED_REPLY,
+          );
     if (request.isInstant || locks.length + intents.length === 0) return reply();
     if (this.#hasTransactionEnded(request))
       return failedReply({ kind: 'pessimistic-lock-rolled-back', key: locks[0]?.range.start ?? intents[0]! });

@@ -56,6 +56,8 @@ export type PessimisticLockReply =
       readonly forUpdateTs: Ts;
       /** The number of leading attached intents that were registered. */
       readonly attachedCount?: number | undefined;
+      /** The request has waited for another transaction. It is for monitoring only, because not all stores report it. */
+      readonly hasWaited?: boolean | undefined;
     }
   | Failed;
 
@@ -78,7 +80,12 @@ export interface RangeLockRequest {
 
 /** `mayHaveChanged` is true if the request has waited, or if the ranges may have changed after its `readTs`. */
 export type RangeLockReply =
-  | { readonly kind: 'locked'; readonly mayHaveChanged: boolean; readonly attachedCount?: number | undefined }
+  | {
+      readonly kind: 'locked';
+      readonly mayHaveChanged: boolean;
+      readonly attachedCount?: number | undefined;
+      readonly hasWaited?: boolean | undefined;
+    }
   | Failed;
 
 export interface CheckRangesRequest {

@@ -364,7 +364,7 @@ export class KeyLocks implements LockPrefetcher {
     let mayHold = false;
     let metRangeLock = false;
     let attached: AttachedIntents | undefined;
-    // A store does not report a wait that has ended, so the first request does not wait if the caller needs to know.
+    // Not every store reports a wait that has ended, so the first request does not wait if the caller needs to know.
     // TiKV would also make a reader or a duplicate check wait for another reader.
     const { readers, options } = locking;
     const checksDuplicate = options.shouldNotExist === true && this.#context.isTikv;

@@ -10,7 +10,7 @@ import { isExpired } from '../../mvcc/lock.ts';
 import type { Failed, RegionService } from '../../txn/region-service.ts';
 import { type ClientContext, newBackOff } from '../client-context.ts';
 import { backOffAfterError, isRetryable, regionFailure, requestMayHaveExecuted } from '../failures.ts';
-import { type LockWaitState, TransactionError } from '../storage.ts';
+import { type LockWaitState, TransactionError, type TransactionOptions } from '../storage.ts';
 
 /** How often a lock wait checks whether it was interrupted. */
 const WAIT_PER_ATTEMPT_MS = 200;
@@ -42,6 +42,11 @@ export interface LockRequest<Reply> {
   blocked?(kind: LockConflictError['kind']): void;
 }
 
+interface LockedReply {
+  readonly kind: 'locked';
+  readonly hasWaited?: boolean | undefined;
+}
+
 type LockConflictError = Extract<KeyError, { kind: 'key-is-locked' | 'range-locked' }>;
 
 export class LockWaiter {
@@ -53,8 +58,10 @@ export class LockWaiter {
   #keepsQueuePosition = false;
   readonly #context: ClientContext;
   readonly checkInterrupted: (() => void) | undefined;
+  readonly #onLockWait: TransactionOptions['onLockWait'];
 
-  constructor(context: ClientContext, checkInterrupted: (() => void) | undefined) {
+  constructor(context: ClientContext, { checkInterrupted, onLockWait }: TransactionOptions) {
+    this.#onLockWait = onLockWait;
     this.#context = context;
     this.checkInterrupted = checkInterrupted;
   }
@@ -68,9 +75,7 @@ export class LockWaiter {
    * Returns the first reply that is not about another transaction's lock, or undefined if the key was skipped. Throws
    * TransactionError 'lock-wait-timeout' and 'lock-not-available'.
    */
-  request<Reply extends { readonly kind: 'locked' }>(
-    request: LockRequest<Reply>,
-  ): ValueOrPromise<Reply | Failed | undefined> {
+  request<Reply extends LockedReply>(request: LockRequest<Reply>): ValueOrPromise<Reply | Failed | undefined> {
     const region = this.#context.router.locate(request.key);
     if (isPromise(region)) return this.#retryLockRequest(request, undefined);
     let reply: ValueOrPromise<Reply | Failed>;
@@ -90,19 +95,21 @@ export class LockWaiter {
     return request.send(region, waitMs, this.#keepsQueuePosition);
   }
 
-  async #retryLockRequest<Reply extends { readonly kind: 'locked' }>(
+  async #retryLockRequest<Reply extends LockedReply>(
     request: LockRequest<Reply>,
     first: { readonly region: RegionService; readonly reply: ValueOrPromise<Reply | Failed> } | undefined,
   ): Promise<Reply | Failed | undefined> {
-    const { router, resolver } = this.#context;
+    const { clock, router, resolver } = this.#context;
     const { patience } = request;
     const { skipsAt } = patience;
     const backOff = newBackOff(this.#context);
     let isLeaving = false;
     let isResolving = false;
+    let waitStartMs: number | undefined;
     try {
       for (let attempt = 0, sent = first; ; attempt++, sent = undefined) {
         const region = sent?.region ?? (await this.waitInterruptibly(router.locate(request.key)));
+        const sentMs = clock.monotonicMs();
         let reply: Reply | Failed;
         try {
           reply = await (sent?.reply ?? this.#send(request, region, isLeaving ? 0 : this.#waitPerAttemptMs(patience)));
@@ -115,6 +122,7 @@ export class LockWaiter {
           continue;
         }
         const blocked = blockedBy(reply);
+        if (blocked !== undefined || (reply.kind === 'locked' && reply.hasWaited === true)) waitStartMs ??= sentMs;
         if (blocked === undefined) return reply;
         request.blocked?.(blocked.kind);
         const { key } = this.#recordLockWait(request, blocked);
@@ -146,6 +154,8 @@ export class LockWaiter {
       }
     } finally {
       this.state = undefined;
+      if (waitStartMs !== undefined && patience.deadlineMs !== undefined)
+        this.#onLockWait?.(clock.monotonicMs() - waitStartMs);
     }
   }
 

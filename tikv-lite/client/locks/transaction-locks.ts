@@ -61,7 +61,7 @@ export class TransactionLocks implements TransactionRangeLocks {
     this.transaction = transaction;
     this.buffer = buffer;
     this.writesNewKeys = options.writesNewKeys === true;
-    this.waiter = new LockWaiter(context, options.checkInterrupted);
+    this.waiter = new LockWaiter(context, options);
     this.features = options.features ?? BASELINE_FEATURES;
     this.areLocked = this.features.has('range-locks') && context.hasRangeLocks();
     this.#lockWaitTimeoutMs = options.lockWaitTimeoutMs;

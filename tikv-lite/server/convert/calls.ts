@@ -241,8 +241,8 @@ const WIRE_CALLS: { readonly [M in RegionMethod]: WireCall<M> } = {
     () => undefined,
   ),
 
-  lockRanges: defineWireCall('lockRanges', lockRangesToProto, ({ error, mayHaveChanged, attachedCount }) =>
-    error === undefined ? { kind: 'locked', mayHaveChanged, attachedCount } : failedReplyFromProto(error),
+  lockRanges: defineWireCall('lockRanges', lockRangesToProto, ({ error, mayHaveChanged, attachedCount, hasWaited }) =>
+    error === undefined ? { kind: 'locked', mayHaveChanged, attachedCount, hasWaited } : failedReplyFromProto(error),
   ),
   checkRanges: defineWireCall('checkRanges', checkRangesToProto, outcomeFromProto),
   reserveCommit: defineWireCall('reserveCommit', reserveCommitToProto, ({ minCommitTs }) => minCommitTs as Ts),
@@ -442,7 +442,7 @@ function lockAllToProto(request: PessimisticLockAllRequest): kvrpcpb.Pessimistic
  * existence.
  */
 function lockReplyFromProto(
-  { errors, results, values, notFounds, attachedCount }: kvrpcpb.PessimisticLockResponse,
+  { errors, results, values, notFounds, attachedCount, hasWaited }: kvrpcpb.PessimisticLockResponse,
   [request]: RegionArguments<'pessimisticLock'>,
 ): RegionReply<'pessimisticLock'> {
   if (errors[0] !== undefined) return failedReplyFromProto(errors[0]);
@@ -459,6 +459,7 @@ function lockReplyFromProto(
     exists,
     lockedWithConflictTs,
     attachedCount,
+    hasWaited,
     forUpdateTs: lockedWithConflictTs > request.forUpdateTs ? lockedWithConflictTs : request.forUpdateTs,
   };
 }
