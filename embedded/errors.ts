@@ -1,6 +1,6 @@
 /** The errors of the library's statements. This file imports no types, so that its declarations stand alone. */
 
-import { SqlError as EngineError } from '../engine/index.ts';
+import { SqlError as EngineError, loadErrorNames } from '../engine/index.ts';
 
 /** A statement was refused or has failed. The fields have the same names and values as in mysql2's errors. */
 export class SqlError extends Error {
@@ -28,9 +28,8 @@ export type SqlErrorFields = Pick<SqlError, 'code' | 'errno' | 'sqlState' | 'lin
 /** Converts an error of the SQL layer, and returns any other error as it is. @internal */
 export async function publicError(error: unknown, line?: number): Promise<unknown> {
   if (!(error instanceof EngineError)) return error;
-  const { ERROR_NAMES } = await import('./generated/error-names.ts');
   const { message, errno, sqlState } = error;
-  const code = ERROR_NAMES[errno] ?? `ER_${errno}`;
+  const code = (await loadErrorNames())[errno] ?? `ER_${errno}`;
   return new SqlError(message, { code, errno, sqlState, ...(line !== undefined && { line }) });
 }
 

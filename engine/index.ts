@@ -96,6 +96,7 @@ export {
   timestampFromUtc,
   timestampToUtc,
 } from './encoding/time-zone-shift.ts';
+export { loadErrorNames } from './errors/error-names.ts';
 export { spatialErrors } from './errors/spatial-errors.ts';
 export { SqlError, type SqlWarning, StatementSuspended, type WarningLevel } from './errors/sql-error.ts';
 export { sqlErrors } from './errors/sql-errors.ts';

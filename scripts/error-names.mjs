@@ -1,12 +1,13 @@
 /**
- * Generates the library's table of symbolic error names from that of mysql2, so that both report the same `code`.
+ * Generates the table of symbolic error names from that of mysql2, so that the library and mysql2
+ * report the same `code`.
  * mysql2 does not export its table, so the source cannot import it.
  */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 
-const target = join(import.meta.dirname, '..', 'embedded', 'generated', 'error-names.ts');
+const target = join(import.meta.dirname, '..', 'engine', 'errors', 'generated', 'error-names.ts');
 /** The lower numbers are internal to MySQL's storage engines, and never reach a client. */
 const FIRST_SERVER_ERRNO = 1000;
 

@@ -187,7 +187,7 @@ export class SqlPlanner implements StatementPlanner {
   /** `readsSnapshot` is for the statements that InnoDB lets read without locks under READ COMMITTED. */
   #metadataLockedWritePlan(
     context: BindContext,
-    plan: Pick<ExecutablePlan, 'execute' | 'readsWholeTable'>,
+    plan: Pick<ExecutablePlan, 'execute' | 'readsWholeTable' | 'usage'>,
     targets: readonly WrittenTable[],
     readsSnapshot = false,
   ): ExecutablePlan {
@@ -209,7 +209,9 @@ export class SqlPlanner implements StatementPlanner {
       needs: context.environment.needs,
       namedTables: context.namedTables,
       lockingReads: context.lockingReads,
-      plan: targets.some(hasUndecidedFormat) ? { readsWholeTable: plan.readsWholeTable, execute } : plan,
+      plan: targets.some(hasUndecidedFormat)
+        ? { readsWholeTable: plan.readsWholeTable, usage: plan.usage, execute }
+        : plan,
     });
   }
 

@@ -1,6 +1,6 @@
 /**
  * The rows of `innodb_trx`, `data_locks` and `data_lock_waits`: the open transactions of all gateways, their locks and
- * their lock waits. A transaction's id is its start timestamp.
+ * their lock waits. A transaction's id is its start timestamp. `metadata_locks` also covers all gateways.
  */
 
 import { chain, type Key, keyToHex, physicalMsOf, type Ts } from '../../base/index.ts';
@@ -137,8 +137,24 @@ function* lockWaits(reports: TransactionReports): Generator<VirtualRow> {
   }
 }
 
+async function metadataLocks(context: VirtualContext): Promise<VirtualRow[]> {
+  const { gateways, processes } = context.server;
+  const others = (await gateways?.otherMetadataLocks()) ?? [];
+  const own = processes.all().flatMap((process) => process.metadataLocks());
+  return [...own, ...others].filter(visibleProcessFilter(context)).map((lock) => ({
+    OBJECT_TYPE: lock.objectType,
+    OBJECT_SCHEMA: lock.schema ?? null,
+    OBJECT_NAME: lock.name ?? null,
+    LOCK_TYPE: lock.type,
+    LOCK_DURATION: lock.objectType === 'TABLE' ? 'TRANSACTION' : 'EXPLICIT',
+    LOCK_STATUS: lock.status,
+    OWNER_THREAD_ID: lock.connectionId,
+  }));
+}
+
 export const transactionRows: RowProviders = { innodb_trx: transactionReportProvider(false, transactions) };
 export const lockRows: RowProviders = {
+  metadata_locks: metadataLocks,
   data_locks: transactionReportProvider(true, locks),
   data_lock_waits: transactionReportProvider(true, lockWaits),
 };

@@ -24,7 +24,7 @@ async function slowLog(context: VirtualContext): Promise<VirtualRow[]> {
       start_time: zonedTime(entry.at, context.statement.evaluation.timeZone),
       user_host: userHost(entry),
       query_time: Math.round(entry.tookMs * 1000),
-      lock_time: 0,
+      lock_time: Math.round((entry.lockMs ?? 0) * 1000),
       rows_sent: entry.rowsSent,
       rows_examined: entry.rowsExamined,
       db: entry.database ?? '',

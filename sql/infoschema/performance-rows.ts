@@ -1,11 +1,17 @@
 /** The performance_schema tables about the server as a whole: variables, status and instrumentation setup. */
 
-import { Json, type JsonNode, sqlErrors } from '../../engine/index.ts';
+import { Json, type JsonNode, loadErrorNames, sqlErrors } from '../../engine/index.ts';
 import { variableDefinitions, variableText } from '../session/variables/variable-definition.ts';
 import { applyFilters } from './name-index.ts';
 import { localProcesses, processRow } from './server-rows.ts';
 import { statusVariables } from './status-variables.ts';
-import { type RowProviders, type VirtualContext, type VirtualRow, visibleProcessFilter } from './virtual-rows.ts';
+import {
+  type RowProviders,
+  timeOf,
+  type VirtualContext,
+  type VirtualRow,
+  visibleProcessFilter,
+} from './virtual-rows.ts';
 
 function* variables(
   { server, statement, filters }: VirtualContext,
@@ -50,7 +56,7 @@ const SETUP_CONSUMERS: Readonly<Record<string, boolean>> = {
   events_stages_history_long: false,
   events_statements_cpu: false,
   events_statements_current: true,
-  events_statements_history: false,
+  events_statements_history: true,
   events_statements_history_long: false,
   events_transactions_current: true,
   events_transactions_history: false,
@@ -62,6 +68,26 @@ const SETUP_CONSUMERS: Readonly<Record<string, boolean>> = {
   thread_instrumentation: true,
   statements_digest: true,
 };
+
+/** The instruments other than those of statements, and whether each measures time. */
+const INSTRUMENTS: Readonly<Record<string, boolean>> = {
+  'wait/io/table/sql/handler': false,
+  'wait/lock/metadata/sql/mdl': true,
+  transaction: true,
+  error: false,
+};
+
+async function errorSummary(context: VirtualContext): Promise<VirtualRow[]> {
+  const names = await loadErrorNames();
+  return Array.from(context.server.status.errors, ([errno, { sqlState, count, firstMs, lastMs }]) => ({
+    ERROR_NUMBER: errno,
+    ERROR_NAME: names[errno] ?? null,
+    SQL_STATE: sqlState,
+    SUM_ERROR_RAISED: count,
+    FIRST_SEEN: timeOf(firstMs, context),
+    LAST_SEEN: timeOf(lastMs, context),
+  }));
+}
 
 export const performanceRows: RowProviders = {
   global_variables: (context) => variables(context, 'global'),
@@ -90,6 +116,13 @@ export const performanceRows: RowProviders = {
       .filter(visibleProcessFilter(context))
       .map((entry) => processRow(entry)),
   setup_actors: () => [{ HOST: '%', USER: '%', ROLE: '%', ENABLED: 'YES', HISTORY: 'YES' }],
+  events_errors_summary_global_by_error: errorSummary,
+  setup_instruments: () =>
+    Object.entries(INSTRUMENTS).map(([name, isTimed]) => ({
+      NAME: name,
+      ENABLED: 'YES',
+      TIMED: isTimed ? 'YES' : 'NO',
+    })),
   setup_consumers: () =>
     Object.entries(SETUP_CONSUMERS).map(([name, isEnabled]) => ({ NAME: name, ENABLED: isEnabled ? 'YES' : 'NO' })),
   *memory_summary_global_by_event_name({ server }) {

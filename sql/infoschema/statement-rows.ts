@@ -6,7 +6,9 @@
 import { createHash } from 'node:crypto';
 import type { DateTime } from '../../engine/index.ts';
 import type { StatementTotals } from '../session/monitoring/account-activity.ts';
+import type { StatementWork } from '../session/monitoring/session-usage.ts';
 import type { StatementSummary } from '../session/monitoring/statement-summaries.ts';
+import { STATEMENT_COUNTERS } from '../statement/status-counters.ts';
 import { type RowProviders, type VirtualContext, type VirtualRow, zonedTime } from './virtual-rows.ts';
 
 /** performance_schema counts picoseconds. */
@@ -14,7 +16,7 @@ export function picoseconds(milliseconds: number): bigint {
   return BigInt(Math.round(milliseconds * 1e6)) * 1_000n;
 }
 
-function digestOf({ text }: StatementSummary): string | null {
+export function digestOf({ text }: Pick<StatementSummary, 'text'>): string | null {
   return text === null ? null : createHash('sha256').update(text).digest('hex');
 }
 
@@ -72,6 +74,13 @@ function* statementErrorRows(context: VirtualContext): Generator<VirtualRow> {
 export const digestRows: RowProviders = { events_statements_summary_by_digest: digestSummaryRows };
 export const statementErrorProviders: RowProviders = { statement_errors: statementErrorRows };
 
+/** Returns the columns for lock time, scans, sorts and temporary tables. */
+export function workColumns(work: StatementWork | undefined, prefix = ''): VirtualRow {
+  if (work === undefined) return {};
+  const counts = STATEMENT_COUNTERS.map((name, at) => [prefix + name.toUpperCase(), work.counts[at]]);
+  return { [`${prefix}LOCK_TIME`]: picoseconds(work.lockMs), ...Object.fromEntries(counts) };
+}
+
 /** Returns the columns that all statement summary tables have. */
 export function totalsColumns(sum: StatementTotals): VirtualRow {
   return {
@@ -85,7 +94,7 @@ export function totalsColumns(sum: StatementTotals): VirtualRow {
     SUM_ROWS_AFFECTED: sum.rowsAffected,
     SUM_ROWS_SENT: sum.rowsSent,
     SUM_ROWS_EXAMINED: sum.rowsExamined,
-    SUM_SELECT_SCAN: sum.scans,
+    ...workColumns(sum.work, 'SUM_'),
     SUM_NO_INDEX_USED: sum.scans,
   };
 }

@@ -36,15 +36,16 @@ import { serverRows } from './server-rows.ts';
 import { spatialRows } from './spatial-rows.ts';
 import { digestRows, statementErrorProviders } from './statement-rows.ts';
 import { innodbStatisticsRows, statisticsRows } from './statistics-rows.ts';
+import { innodbMetrics } from './status-variables.ts';
 import { SYS_TABLES, SysDefinitions, sysRows } from './sys/sys-schema.ts';
+import { tableUsageRows } from './table-usage-rows.ts';
 import { threadRows } from './thread-rows.ts';
 import { ttlTables } from './ttl-rows.ts';
+import { unfilledTableProvider } from './unfilled-tables.ts';
 import { type RowProvider, type RowProviders, rowsInColumnOrder, type VirtualContext } from './virtual-rows.ts';
 
 /** A statement may describe a different catalog than the cluster's, as SHOW COLUMNS does for a temporary table. */
 type ContextWithCatalog = StatementContext & { readonly described?: CatalogSnapshot | undefined };
-
-const NO_ROWS: RowProvider = () => [];
 
 export const SCHEMAS: readonly (readonly [name: string, lines: string, providers: RowProviders])[] = [
   [
@@ -63,6 +64,7 @@ export const SCHEMAS: readonly (readonly [name: string, lines: string, providers
       ...columnarRows,
       ...transactionRows,
       ...spatialRows,
+      innodb_metrics: innodbMetrics,
       innodb_ft_default_stopword: () => STOPWORDS.map((value) => ({ value })),
       ...statementErrorProviders,
       ...logRows,
@@ -73,7 +75,15 @@ export const SCHEMAS: readonly (readonly [name: string, lines: string, providers
   [
     'performance_schema',
     EVENT_TABLES + PERFORMANCE_SCHEMA_TABLES,
-    { ...performanceRows, ...accountRows, ...threadRows, ...lockRows, ...digestRows, ...replicationRows },
+    {
+      ...performanceRows,
+      ...accountRows,
+      ...threadRows,
+      ...lockRows,
+      ...digestRows,
+      ...replicationRows,
+      ...tableUsageRows,
+    },
   ],
   [
     'mysql',
@@ -94,7 +104,7 @@ export function createVirtualSchemas(
   catalog: () => CatalogSnapshot,
   tables: Pick<VirtualContext, 'nextId' | 'statistics'>,
 ): readonly VirtualSchema[] {
-  const virtualTable = (table: SystemTableDefinition, provider = NO_ROWS): VirtualTable => ({
+  const virtualTable = (table: SystemTableDefinition, provider: RowProvider): VirtualTable => ({
     get info() {
       return table.info;
     },
@@ -111,7 +121,7 @@ export function createVirtualSchemas(
     tablesBySchema[i] ??= parseTables(lines, i);
     for (const table of tablesBySchema[i]) {
       const key = table.name.toLowerCase();
-      schema.tables.set(key, virtualTable(table, providers[key]));
+      schema.tables.set(key, virtualTable(table, providers[key] ?? unfilledTableProvider(name, table.name)));
     }
     return name === 'sys' ? withSysDefinitions(schema) : schema;
   });

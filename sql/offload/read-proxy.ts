@@ -55,7 +55,7 @@ export class ReadProxy {
   }
 }
 
-type StatementReadCounters = Pick<StatementContext, 'evaluation' | 'rowsExamined' | 'bytesExamined'>;
+type StatementReadCounters = Pick<StatementContext, 'evaluation' | 'rowsExamined' | 'bytesExamined' | 'usage'>;
 
 /** Serves the reads of one query. */
 export class QueryReadHandler {
@@ -108,7 +108,7 @@ export class QueryReadHandler {
     if (first !== undefined) {
       const statement = this.#statement;
       const context = { reader: this.#requireReader(), evaluation: statement.evaluation, statement };
-      this.#streams.set(stream, openDagRows(context, first.dag, first.ranges, first.parameters));
+      this.#streams.set(stream, openDagRows(context, first.dag, first.ranges, first.parameters, first.source));
     }
     return chain(this.#streams.get(stream)?.next() ?? null, (batch) => {
       if (batch !== null) return pack(batch);

@@ -147,6 +147,7 @@ export class OffloadedQuery implements Operator, QueryInWorker {
     copyWarningsToSession(state, result);
     for (const [name, value] of result.userVariables) functions.setUserVariable(name, value);
     if (result.lastInsertId !== undefined) functions.setLastInsertId(result.lastInsertId);
+    this.#statement.run.usage.addReport(result.usage);
     if (result.foundRows !== undefined) this.#statement.run.noteFoundRows(result.foundRows);
   }
 }

@@ -5,7 +5,8 @@
 
 import { chain, type Key, type KeyRange, type KvPair, reportIfBug, type ValueOrPromise } from '../../base/index.ts';
 import type { Batch, PackedRows } from '../../engine/index.ts';
-import type { DagSelect, DagStream, Reader, Scanner, ScanOptions } from '../../tikv-lite/index.ts';
+import type { DagStream, Reader, Scanner, ScanOptions } from '../../tikv-lite/index.ts';
+import type { CountedDagSelect } from '../execution/executor/dag-rows.ts';
 import { FIRST_SCAN_PAGE_ENTRIES, MAX_KEYS_PER_BATCH_GET, MAX_SCAN_PAGE_ENTRIES, PAGE_BYTES } from './limits.ts';
 import { unpack } from './packing.ts';
 import { decodeBatch, decodePairs, encodedPairCount, rowsOf } from './pairs.ts';
@@ -39,8 +40,8 @@ export class ProxiedReader implements Reader {
     return new ProxiedScanner(this.#sendReadRequest, ++this.#scanIdCounter, { start, end, reverse, limit });
   }
 
-  select({ dag, ranges, parameters }: DagSelect): DagStream {
-    return new ProxiedPushdownStream(this.#sendReadRequest, ++this.#scanIdCounter, { dag, ranges, parameters });
+  select({ dag, ranges, parameters, source }: CountedDagSelect): DagStream {
+    return new ProxiedPushdownStream(this.#sendReadRequest, ++this.#scanIdCounter, { dag, ranges, parameters, source });
   }
 }
 

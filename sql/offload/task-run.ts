@@ -3,6 +3,8 @@
 import type { Env } from '../../base/index.ts';
 import { sqlErrors } from '../../engine/index.ts';
 import { fullAccess } from '../schema/privilege/account-access.ts';
+import { ServerStatus } from '../session/monitoring/server-status.ts';
+import { SessionUsage } from '../session/monitoring/session-usage.ts';
 import { type RunningSession, StatementRun } from '../session/state/statement-run.ts';
 import type { MemoryAccount } from '../statement/memory-account.ts';
 import type { StatementTransaction } from '../statement/statement-context.ts';
@@ -54,6 +56,7 @@ export class WorkerTaskExecution {
       state: this.state,
       functions: this.#functions,
       access: fullAccess,
+      usage: new SessionUsage(new ServerStatus(env.clock), env.clock),
       described: undefined,
       transaction: readOnlyTransaction(new ProxiedReader(call)),
       checkKilled: () => {
@@ -73,6 +76,7 @@ export class WorkerTaskExecution {
       warningCount: state.warningCount,
       errorCount: state.errorCount,
       foundRows: run.foundRows,
+      usage: run.usage.report(),
       lastInsertId: functions.lastInsertIdChanges > 0 ? functions.lastInsertId() : undefined,
       userVariables: functions.changedVariables,
     };

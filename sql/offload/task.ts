@@ -5,9 +5,10 @@
 
 import type { Key, Ts } from '../../base/index.ts';
 import type { Datum, Expression, SqlWarning, TypedValue } from '../../engine/index.ts';
-import type { DagSelect } from '../../tikv-lite/index.ts';
+import type { CountedDagSelect } from '../execution/executor/dag-rows.ts';
 import type { PreparedPlan } from '../planning/binder/prepare-query.ts';
 import type { RowFormat } from '../protocol/mysql/session-port.ts';
+import type { UsageReport } from '../session/monitoring/session-usage.ts';
 import type { VariableValues } from '../session/variables/variable-store.ts';
 import type { ResultColumn } from '../statement/result.ts';
 import type { QueryFragmentCall } from './parts.ts';
@@ -73,6 +74,7 @@ export interface TaskResult {
   readonly warningCount: number;
   readonly errorCount: number;
   readonly foundRows: number | undefined;
+  readonly usage: UsageReport;
   /** Set if LAST_INSERT_ID(n) was called. */
   readonly lastInsertId: number | bigint | undefined;
   readonly userVariables: ReadonlyMap<string, TypedValue>;
@@ -94,7 +96,7 @@ export type ProxiedReadRequest =
   | { readonly kind: 'get'; readonly keys: readonly Key[]; readonly maxBytes?: number | undefined }
   | QueryFragmentCall;
 
-export type StartPushdownRequest = Pick<DagSelect, 'dag' | 'ranges' | 'parameters'>;
+export type StartPushdownRequest = Pick<CountedDagSelect, 'dag' | 'ranges' | 'parameters' | 'source'>;
 
 export interface StartScanRequest {
   readonly start: Key;

@@ -30,6 +30,7 @@ export function inTransaction(
     set bytesExamined(bytes) {
       context.bytesExamined = bytes;
     },
+    usage: context.usage,
     evaluation: context.evaluation,
     collationConnection: context.collationConnection,
     access: context.access,

@@ -21,6 +21,7 @@ import type { ReplicatedStep } from './replica-progress.ts';
 import type { PrivilegeRequirement } from './required-privileges.ts';
 import type { OkResult, ResultColumn } from './result.ts';
 import type { StatementAccess } from './statement-access.ts';
+import type { PlanUsage, UsageRecorder } from './usage.ts';
 
 export interface IndexedTable {
   readonly table: TableInfo;
@@ -133,6 +134,7 @@ export interface StatementContext {
   /** Operators that read table rows count them here. */
   rowsExamined: number;
   bytesExamined: number;
+  readonly usage: UsageRecorder;
   readonly evaluation: EvaluationContext;
   readonly transaction: StatementTransaction;
   readonly collationConnection: Collation;
@@ -216,6 +218,7 @@ export interface ExecutablePlan {
   readonly hasLimit?: boolean | undefined;
   /** A query, UPDATE or DELETE that reads all rows of a table without an index. */
   readonly readsWholeTable?: boolean | undefined;
+  readonly usage?: PlanUsage | undefined;
   /** The query returns one row without a table. It does so even if it timed out while sleeping. */
   readonly isOneRow?: boolean | undefined;
   /** The ids of the stored tables that the statement names. Programs that it calls must not change them. */

@@ -3,8 +3,8 @@
 import { deepEqual, equal, match, ok, rejects, throws } from 'node:assert/strict';
 import { createRequire } from 'node:module';
 import { after, test } from 'node:test';
-import { ERROR_NAMES } from '../../embedded/generated/error-names.ts';
 import { Shoal, SqlError } from '../../embedded/index.ts';
+import { ERROR_NAMES } from '../../engine/errors/generated/error-names.ts';
 
 const db = await Shoal.create();
 after(() => db.close());

@@ -9,6 +9,7 @@ import type { TableWait } from '../../schema/catalog/metadata-locks.ts';
 import type { LockWaitOptions } from '../../schema/catalog/server-locks.ts';
 import type { StatementContext } from '../../statement/statement-context.ts';
 import type { SchemaChange } from '../../statement/traits.ts';
+import { tableLockUses } from '../../statement/usage.ts';
 import { lockTimeoutMs } from '../executor/table-guard.ts';
 import { triggerTable } from './program-statements.ts';
 
@@ -94,19 +95,25 @@ export async function withDdlLocks<T>(
 ): Promise<T> {
   const wait = serverLockWaitOf(context);
   const deadlineMs = catalog.clock.monotonicMs() + wait.timeoutMs;
-  const run = (): Promise<T> => {
-    context.stage = undefined;
-    return withTableLocks({ statement, catalog, context, deadlineMs }, change);
-  };
   return catalog.serverLocks.runDdl(wait, () => {
-    const queueWait: QueueWait = {
-      timeoutMs: Math.max(0, deadlineMs - catalog.clock.monotonicMs()),
-      checkInterrupted: wait.checkInterrupted,
-      own: context.ownLocks?.name,
-      onQueued: () => wait.waitsFor('Waiting for table metadata lock'),
-      mayRunOnline: blocksWritersItself(statement) && !onlyRenames(statement),
-    };
-    return catalog.lockQueue.inTurn({ write: tableIds(statement, catalog, context) }, queueWait, run);
+    const write = tableIds(statement, catalog, context);
+    return context.usage.trackLocks(tableLockUses(write, 'EXCLUSIVE'), (setStatus) => {
+      const queueWait: QueueWait = {
+        timeoutMs: Math.max(0, deadlineMs - catalog.clock.monotonicMs()),
+        checkInterrupted: wait.checkInterrupted,
+        own: context.ownLocks?.name,
+        onQueued: () => {
+          wait.waitsFor('Waiting for table metadata lock');
+          setStatus('PENDING');
+        },
+        mayRunOnline: blocksWritersItself(statement) && !onlyRenames(statement),
+      };
+      return catalog.lockQueue.inTurn({ write }, queueWait, () => {
+        context.stage = undefined;
+        setStatus(undefined);
+        return withTableLocks({ statement, catalog, context, deadlineMs }, change);
+      });
+    });
   });
 }
 
@@ -145,28 +152,37 @@ async function withTableLocks<T>(
       checkInterrupted: () => context.evaluation.checkInterrupted(),
       own: context.ownLocks?.name,
     };
-    const lockWriters: TablesLock = async (ids, locked) => {
-      // Tools such as gh-ost release their table lock as soon as they see this state.
-      const onQueued = (): void => {
-        context.stage = 'Waiting for table metadata lock';
-      };
-      try {
-        return await catalog.withWritersDrained(ids, { ...wait, onQueued }, async () => {
+    const lockWriters: TablesLock = (ids, locked) =>
+      context.usage.trackLocks(tableLockUses(ids, 'EXCLUSIVE'), async (setStatus) => {
+        // Tools such as gh-ost release their table lock as soon as they see this state.
+        const onQueued = (): void => {
+          context.stage = 'Waiting for table metadata lock';
+          setStatus('PENDING');
+        };
+        try {
+          return await catalog.withWritersDrained(ids, { ...wait, onQueued }, async () => {
+            context.stage = undefined;
+            setStatus('GRANTED');
+            if (catalog.isShared) await catalog.reload();
+            return locked();
+          });
+        } finally {
           context.stage = undefined;
-          if (catalog.isShared) await catalog.reload();
+        }
+      });
+    const lockDefinitions: TablesLock = (ids, locked) =>
+      context.usage.trackLocks(tableLockUses(ids, 'SHARED_UPGRADABLE'), (setStatus) => {
+        setStatus('PENDING');
+        return catalog.withDefinitions(ids, wait, () => {
+          // The other statements are listed with their exclusive locks alone, as in MySQL.
+          setStatus(blocksWritersItself(statement) ? 'GRANTED' : undefined);
           return locked();
         });
-      } finally {
-        context.stage = undefined;
-      }
-    };
+      });
     const withoutWriters: RunWithWritersBlocked = (alone) => withNamedTablesLocked(locks, lockWriters, alone);
     try {
-      return await withNamedTablesLocked(
-        locks,
-        (ids, locked) => catalog.withDefinitions(ids, wait, locked),
-        () =>
-          blocksWritersItself(statement) ? change(withoutWriters) : withoutWriters(() => change((alone) => alone())),
+      return await withNamedTablesLocked(locks, lockDefinitions, () =>
+        blocksWritersItself(statement) ? change(withoutWriters) : withoutWriters(() => change((alone) => alone())),
       );
     } catch (error) {
       if (!(error instanceof TableIsChanging)) throw error;

@@ -115,11 +115,12 @@ export class OnlineJob {
     const startMs = this.#nowMs();
     this.#lastProgressReportMs = startMs;
     const timeoutMs = lockTimeoutMs(statement);
-    return this.#catalog.untilOldWritersEnd(this.#originalTable.id, () => {
+    const ended = this.#catalog.untilOldWritersEnd(this.#originalTable.id, () => {
       statement.evaluation.checkInterrupted();
       if (this.#nowMs() - startMs > timeoutMs) throw sqlErrors.lockWaitTimeout();
       return this.#reportIfDue({});
     });
+    return statement.usage.trackLockWait([{ tableId: this.#originalTable.id, type: 'EXCLUSIVE' }], ended);
   }
 
   async #backfill(earlierRows: number): Promise<number> {

@@ -48,6 +48,7 @@ export async function copyIntoTable(
   const stored = isHidden ? catalog.snapshot().withTable(database, info) : catalog.snapshot();
   const environment: PlanEnvironment = { ...origin.environment, catalog: origin.view?.over(stored) ?? stored };
   const plan = planInsert(buildInsertAst(table, columns, select, origin.view?.targetName), environment, catalog);
+  if (plan.usage !== undefined) origin.context.usage.countPlan(plan.usage);
   // The binlog logs a hidden table's rows when the table is published, so their intermediate versions must be recorded
   // until then.
   const notes = isHidden ? { changeNotes: tell && {} } : origin.context;
@@ -77,6 +78,7 @@ export async function copyWithStatement(
   name: string,
 ): Promise<number> {
   const plan = planInsert(buildInsertAst(table, columns, select, name), origin.environment, catalog);
+  if (plan.usage !== undefined) origin.context.usage.countPlan(plan.usage);
   origin.context.transaction.adoptCurrentSchemaVersion();
   const outcome = await plan.execute(origin.context);
   return outcome.kind === 'ok' ? outcome.result.affectedRows : 0;

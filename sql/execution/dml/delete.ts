@@ -12,6 +12,7 @@ import { RowChangers } from '../../schema/table/row-changer.ts';
 import type { StoredRow } from '../../schema/table/stored-row.ts';
 import { WriteSession } from '../../schema/table/write-session.ts';
 import type { StatementContext, StatementOutcome } from '../../statement/statement-context.ts';
+import type { PlanUsage } from '../../statement/usage.ts';
 import { compilePlan } from '../executor/compile-plan.ts';
 import {
   countTableReads,
@@ -21,6 +22,7 @@ import {
   type OperatorFactory,
 } from '../executor/execution-context.ts';
 import { compileInitPlans, type WriteContextFactory, writeOpener } from '../executor/initial-subqueries.ts';
+import { planUsageOf } from '../executor/plan-usage.ts';
 import { readsWholeTable } from '../executor/select-plan.ts';
 import type { CatalogLookup } from './guarded-write.ts';
 import { isUnfilteredPointGet, mayPredictIntents, predictIntents } from './predicted-intents.ts';
@@ -40,6 +42,7 @@ interface TargetDeletion {
 
 export class DeletePlan {
   readonly readsWholeTable: boolean;
+  readonly usage: PlanUsage | undefined;
   readonly #boundDelete: BoundWrite;
   readonly #catalogOf: CatalogLookup;
   readonly #createSourceOperator: OperatorFactory;
@@ -50,6 +53,7 @@ export class DeletePlan {
 
   constructor(bound: BoundWrite, catalogOf: CatalogLookup) {
     const { plan, slotCount } = bound.plan;
+    this.usage = planUsageOf(plan, bound.plan.initial);
     this.readsWholeTable = readsWholeTable(plan);
     const { environment } = bound.context;
     const changers = new RowChangers(environment.catalog, catalogOf, rowBinder(environment));

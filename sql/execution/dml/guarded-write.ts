@@ -32,7 +32,7 @@ export interface MetadataLockedWriteOptions extends Pick<ExecutablePlan, 'cachea
   /** Tables that its queries read FOR UPDATE or FOR SHARE. */
   readonly lockingReads?: TableLockModes;
   readonly locksReads?: ExecutablePlan['locksReads'];
-  readonly plan: Pick<ExecutablePlan, 'execute' | 'readsWholeTable'>;
+  readonly plan: Pick<ExecutablePlan, 'execute' | 'readsWholeTable' | 'usage'>;
 }
 
 export interface AffectedTable extends WrittenTable {
@@ -87,6 +87,7 @@ export function metadataLockedWrite(options: MetadataLockedWriteOptions): Execut
     needs: options.needs,
     writesOwnOnly: written.length === 0,
     readsWholeTable: plan.readsWholeTable,
+    usage: plan.usage,
     locksReads: options.locksReads ?? 'always',
     namedTables,
     execute,

@@ -7,9 +7,11 @@ import type { BoundInsert, InsertItem } from '../../planning/binder/bind-insert.
 import type { Catalog } from '../../schema/catalog/catalog.ts';
 import { WriteSession } from '../../schema/table/write-session.ts';
 import type { StatementContext, StatementOutcome } from '../../statement/statement-context.ts';
+import type { PlanUsage } from '../../statement/usage.ts';
 import { compilePlan } from '../executor/compile-plan.ts';
 import { type ExecutionContext, locksOf, type OperatorFactory, withEvaluation } from '../executor/execution-context.ts';
 import { compileInitPlans, type WriteContextFactory, writeOpener } from '../executor/initial-subqueries.ts';
+import { planUsageOf } from '../executor/plan-usage.ts';
 import { RowSubqueries } from '../executor/row-subqueries.ts';
 import { callsStoredPrograms } from '../executor/select-plan.ts';
 import type { AssignedValue } from './assigned-value.ts';
@@ -18,6 +20,7 @@ import { eachBatch, type Row, RowCoalescer, readsTable, rowsOf, withBufferedRows
 import { okOutcome } from './write-outcome.ts';
 
 export class InsertPlan {
+  readonly usage: PlanUsage | undefined;
   readonly #boundInsert: BoundInsert;
   readonly #catalog: Catalog;
   readonly #inserter: RowInserter;
@@ -41,6 +44,7 @@ export class InsertPlan {
 
   private constructor(bound: BoundInsert, catalog: Catalog) {
     this.#boundInsert = bound;
+    this.usage = planUsageOf(bound.source?.plan, bound.initial.initial);
     this.#catalog = catalog;
     this.#inserter = new RowInserter(bound, catalog);
     this.#createSourceOperator = bound.source === undefined ? undefined : compilePlan(bound.source.plan);

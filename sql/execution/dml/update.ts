@@ -23,6 +23,7 @@ import { isSameRow, type StoredRow } from '../../schema/table/stored-row.ts';
 import type { RowValue } from '../../schema/table/table-rules.ts';
 import { WriteSession } from '../../schema/table/write-session.ts';
 import type { StatementContext, StatementOutcome } from '../../statement/statement-context.ts';
+import type { PlanUsage } from '../../statement/usage.ts';
 import { compilePlan } from '../executor/compile-plan.ts';
 import {
   countTableReads,
@@ -33,6 +34,7 @@ import {
   withEvaluation,
 } from '../executor/execution-context.ts';
 import { compileInitPlans, type WriteContextFactory, writeOpener } from '../executor/initial-subqueries.ts';
+import { planUsageOf } from '../executor/plan-usage.ts';
 import { evaluateUntilFailure, withoutWarnings } from '../executor/prediction.ts';
 import { RowSubqueries, type RowSubqueryEvaluator } from '../executor/row-subqueries.ts';
 import { readsWholeTable } from '../executor/select-plan.ts';
@@ -58,6 +60,7 @@ interface UpdateTarget {
 
 export class UpdatePlan {
   readonly readsWholeTable: boolean;
+  readonly usage: PlanUsage | undefined;
   readonly #boundUpdate: BoundUpdate;
   readonly #createSourceOperator: OperatorFactory;
   readonly #openExecution: WriteContextFactory;
@@ -75,6 +78,7 @@ export class UpdatePlan {
 
   constructor(bound: BoundUpdate, catalogOf: CatalogLookup) {
     const { plan, slotCount } = bound.plan;
+    this.usage = planUsageOf(plan, bound.plan.initial);
     this.readsWholeTable = readsWholeTable(plan);
     const { environment } = bound.context;
     const changers = new RowChangers(environment.catalog, catalogOf, rowBinder(environment));

@@ -21,6 +21,7 @@ import {
   JsonTable,
   Limit,
   limitValue,
+  MappedBatches,
   NO_ROW,
   type Operator,
   Projection,
@@ -192,14 +193,17 @@ function compileStep(plan: PhysicalPlan, goal: RowGoal | undefined): OperatorFac
     case 'sort': {
       const child = yieldingIfExpensive(plan, compilePlan(plan.child));
       const items = sortItems(plan.items);
-      return (context) => new Sort(child(context), items, context.evaluation);
+      return (context) => countingSortedRows(new Sort(child(context), items, context.evaluation), context);
     }
     case 'top-n': {
       const items = sortItems(plan.items);
       const range = compileLimit(plan.count, plan.offset);
       const { found } = plan;
       const topN = (input: Operator, context: ExecutionContext, bound?: TopNCutoff): Operator =>
-        new TopN(input, items, range(context), context.evaluation, foundRowsReporter(context, found), bound);
+        countingSortedRows(
+          new TopN(input, items, range(context), context.evaluation, foundRowsReporter(context, found), bound),
+          context,
+        );
       if (plan.nearest !== undefined) {
         const input = yieldingIfExpensive(plan, compilePlan(plan.child));
         return compileNearest(plan, plan.nearest, { input, neededRows: rowGoalOfLimit(range), topN });
@@ -254,6 +258,13 @@ function maySkipRows(plan: PhysicalPlan): plan is PhysicalScan {
 function compileVectorCandidateScan(plan: PhysicalScan, exact: PhysicalPlan): OperatorFactory {
   const [proposed, all] = [compileScan({ ...plan, candidates: undefined }, undefined), compileStep(exact, undefined)];
   return (context) => (context.runtimeScanRanges.has(plan.givenBy!) ? proposed(context) : all(context));
+}
+
+function countingSortedRows(sort: Operator, { statement }: ExecutionContext): Operator {
+  return new MappedBatches(sort, (batch) => {
+    if (batch !== null) statement.usage.countInStatement('Sort_rows', batch.length);
+    return batch;
+  });
 }
 
 function sortItems(items: readonly SortItem[]): { expression: CompiledExpression; descending: boolean }[] {

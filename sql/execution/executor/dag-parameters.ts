@@ -16,12 +16,13 @@ import {
 import type { DagExecutor, DagRequest, DagStream } from '../../../tikv-lite/index.ts';
 import { rewrite } from '../../planning/plan/expressions.ts';
 import type { PhysicalReader } from '../../planning/plan/physical-plan.ts';
+import type { ReadSource } from '../../statement/usage.ts';
 import { openDagRows, openLocalDagRows } from './dag-rows.ts';
 import type { ExecutionContext } from './execution-context.ts';
 import { tryEvaluate } from './prediction.ts';
 
 /** Runs one of a reader's DAGs with the parameters of one execution. */
-export type PushdownStreamOpener = (dag: DagRequest, ranges: readonly KeyRange[]) => DagStream;
+export type PushdownStreamOpener = (dag: DagRequest, ranges: readonly KeyRange[], source?: ReadSource) => DagStream;
 
 export function compileDagParameters(
   computed: PhysicalReader['computed'],
@@ -40,11 +41,11 @@ export function compileDagParameters(
 
   return (context) => {
     const parameters = tryEvaluate(context.evaluation, parametersOf);
-    return (dag, ranges) => {
-      if (parameters !== undefined) return openDagRows(context, dag, ranges, parameters);
+    return (dag, ranges, source) => {
+      if (parameters !== undefined) return openDagRows(context, dag, ranges, parameters, source);
       const original = originals.get(dag) ?? withExpressions(dag, computed);
       originals.set(dag, original);
-      return openLocalDagRows(context, original, ranges);
+      return openLocalDagRows(context, original, ranges, source);
     };
   };
 }

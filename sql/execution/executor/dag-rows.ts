@@ -6,12 +6,18 @@
 import type { KeyRange } from '../../../base/index.ts';
 import { type Datum, deriveEvaluation } from '../../../engine/index.ts';
 import { type DagRequest, type DagSelect, type DagStream, LocalDagStream } from '../../../tikv-lite/index.ts';
-import type { StatementContext } from '../../statement/statement-context.ts';
+import type { ReadSource } from '../../statement/usage.ts';
+import { countExamined, type ExaminedCounters } from './examined-rows.ts';
 import type { ExecutionContext } from './execution-context.ts';
 
 type DagContext = Pick<ExecutionContext, 'reader' | 'evaluation'> & {
-  readonly statement: Pick<StatementContext, 'rowsExamined' | 'bytesExamined'>;
+  readonly statement: ExaminedCounters;
 };
+
+/** A helper process passes `source` on to the server, which runs the request and counts its rows. */
+export interface CountedDagSelect extends DagSelect {
+  readonly source?: ReadSource | undefined;
+}
 
 /** `parameters` holds the values of the DAG's parameters by index. */
 export function openDagRows(
@@ -19,14 +25,23 @@ export function openDagRows(
   dag: DagRequest,
   ranges: readonly KeyRange[],
   parameters: readonly Datum[],
+  source?: ReadSource,
 ): DagStream {
-  const request = buildDagRequest(context, dag, ranges, parameters);
+  const request = buildDagRequest(context, dag, ranges, parameters, source);
   return context.reader.select?.(request) ?? new LocalDagStream(context.reader, request);
 }
 
 /** Runs a DAG here, over the statement's own parameters. It may have expressions that no store could evaluate. */
-export function openLocalDagRows(context: DagContext, dag: DagRequest, ranges: readonly KeyRange[]): DagStream {
-  return new LocalDagStream(context.reader, buildDagRequest(context, dag, ranges, context.evaluation.parameters));
+export function openLocalDagRows(
+  context: DagContext,
+  dag: DagRequest,
+  ranges: readonly KeyRange[],
+  source?: ReadSource,
+): DagStream {
+  return new LocalDagStream(
+    context.reader,
+    buildDagRequest(context, dag, ranges, context.evaluation.parameters, source),
+  );
 }
 
 function buildDagRequest(
@@ -34,7 +49,8 @@ function buildDagRequest(
   dag: DagRequest,
   ranges: readonly KeyRange[],
   parameters: readonly Datum[],
-): DagSelect {
+  source: ReadSource | undefined,
+): CountedDagSelect {
   const { sqlMode, timeZone, statementKind, ignoreErrors, maxAllowedPacket } = evaluation;
   return {
     dag,
@@ -43,9 +59,7 @@ function buildDagRequest(
     settings: { sqlMode, timeZone, statementKind, ignoreErrors, maxAllowedPacket },
     evaluation: deriveEvaluation(evaluation, { parameters }),
     warn: (warning) => evaluation.warn(warning),
-    examined: (rows, bytes) => {
-      statement.rowsExamined += rows;
-      statement.bytesExamined += bytes;
-    },
+    source,
+    examined: (rows, bytes) => countExamined(statement, rows, bytes, source),
   };
 }

@@ -34,6 +34,7 @@ import { countExaminedPairs } from './examined-rows.ts';
 import type { ExecutionContext, OperatorFactory } from './execution-context.ts';
 import { unionOfRanges } from './key-limits.ts';
 import { compileRanges } from './key-ranges.ts';
+import { indexSource } from './plan-usage.ts';
 import { ScanLocker } from './scan-locker.ts';
 
 /**
@@ -177,7 +178,7 @@ async function matchingRecordRanges(
       const scanner = reader.scan(range, { limit: PAGE_ENTRIES });
       try {
         for (let page = await scanner.next(PAGE_ENTRIES); page.length > 0; page = await scanner.next(PAGE_ENTRIES)) {
-          countExaminedPairs(statement, page);
+          countExaminedPairs(statement, page, indexSource(plan.table, index));
           for (const { key, value } of keeps === undefined ? page : page.filter(keeps))
             keys.push(codec.recordKey(entries.decodeHandle(key, value)));
           if (keys.length > MAX_MATCHED_ROWS) return undefined;

@@ -65,9 +65,9 @@ export class LookupOperator implements Operator {
   }
 
   open(): void {
-    const { ranges, start } = this.#reader;
+    const { ranges, source, start } = this.#reader;
     this.#openDag = start(this.#context);
-    this.#indexEntries = this.#openDag(this.#lookup.dag, ranges(this.#context));
+    this.#indexEntries = this.#openDag(this.#lookup.dag, ranges(this.#context), source);
   }
 
   next(): ValueOrPromise<Batch | null> {

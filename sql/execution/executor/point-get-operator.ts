@@ -19,13 +19,16 @@ import {
 } from '../../../engine/index.ts';
 import type { PhysicalPointGet } from '../../planning/plan/physical-plan.ts';
 import { type TableCodec, tableCodec } from '../../schema/table/table-codec.ts';
+import type { ReadSource } from '../../statement/usage.ts';
 import type { ExecutionContext, OperatorFactory } from './execution-context.ts';
 import { compileKey, type PointKeyBuilder } from './key-function.ts';
+import { indexSource } from './plan-usage.ts';
 import { PointLocker } from './point-locker.ts';
 import { effectiveRowLock } from './scan-locker.ts';
 
 interface CompiledPointGet {
   readonly plan: PhysicalPointGet;
+  readonly source: ReadSource;
   readonly codec: TableCodec;
   /** The record key, or the index key where the row is found through a unique index. */
   readonly key: PointKeyBuilder;
@@ -40,6 +43,7 @@ interface CompiledPointGet {
 export function compilePointGet(plan: PhysicalPointGet): OperatorFactory {
   const compiled: CompiledPointGet = {
     plan,
+    source: indexSource(plan.table, plan.index),
     codec: tableCodec(plan.table),
     key: compileKey(plan),
     viaIndex: plan.index !== undefined && !isClusteredKey(plan.index),
@@ -86,7 +90,7 @@ class PointGet implements Operator {
     if (!this.#compiledPointGet.viaIndex) return chain(reader.get(key), (value) => this.#decode(key, value));
     const fetched = reader.prefetcher?.lookUp({ start: key, end: nextKey(key) }, 1, false, this.#indexCodec().layout);
     return chain(fetched?.then(() => reader.get(key)) ?? reader.get(key), (entry) => {
-      if (entry === undefined) return null;
+      if (entry === undefined) return this.#decode(key, undefined);
       const record = this.#recordKey(key, entry);
       return chain(reader.get(record), (value) => this.#decode(record, value));
     });
@@ -114,6 +118,7 @@ class PointGet implements Operator {
   }
 
   #decode(key: Key, value: Uint8Array | undefined): Batch | null {
+    this.#context.statement.usage.countPointRead(this.#compiledPointGet.source, value !== undefined);
     if (value === undefined) return null;
     this.#context.statement.rowsExamined++;
     this.#context.statement.bytesExamined += value.length;

@@ -21,8 +21,10 @@ import { tableCodec } from '../../schema/table/table-codec.ts';
 import type { PrivilegeRequirement } from '../../statement/required-privileges.ts';
 import type { ResultColumn } from '../../statement/result.ts';
 import type { ExecutablePlan, StatementContext, StatementOutcome } from '../../statement/statement-context.ts';
+import type { ReadSource } from '../../statement/usage.ts';
 import { compileKey, type PointKeyBuilder } from './key-function.ts';
 import { OneBatch } from './one-batch.ts';
+import { indexSource } from './plan-usage.ts';
 
 /** Returns undefined unless the query consists only of one read by record key. */
 export function pointSelect(prepared: PreparedQuery): PointSelectPlan | undefined {
@@ -47,6 +49,7 @@ export class PointSelectPlan implements ExecutablePlan {
   /** For EXPLAIN. */
   readonly physical: PreparedQuery;
   readonly #computeKey: PointKeyBuilder;
+  readonly #source: ReadSource;
   readonly #prefixLength: number;
   readonly #decoder: RowDecoder;
   readonly #types: readonly FieldType[];
@@ -61,6 +64,7 @@ export class PointSelectPlan implements ExecutablePlan {
     this.cacheable = prepared.context.cacheable;
     this.fixedSlots = [...prepared.context.fixedSlots];
     this.#computeKey = compileKey(get);
+    this.#source = indexSource(get.table, get.index);
     this.#prefixLength = codec.recordPrefix.length;
     this.#decoder = codec.decoder(offsets);
     this.#types = prepared.output.map(({ column }) => column.type);
@@ -80,6 +84,7 @@ export class PointSelectPlan implements ExecutablePlan {
   }
 
   #decode(statement: StatementContext, key: Key, value: Uint8Array | undefined): StatementOutcome {
+    statement.usage.countPointRead(this.#source, value !== undefined);
     if (value === undefined) return this.#buildOutcome(null);
     statement.rowsExamined++;
     statement.bytesExamined += value.length;

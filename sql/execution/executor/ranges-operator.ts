@@ -192,7 +192,7 @@ export class MultiRangeScanOperator implements Operator {
   /** Returns null at the end, and undefined if no row passes. */
   #toBatch(pairs: readonly KvPair[] | undefined): ValueOrPromise<Batch | null | undefined> {
     if (pairs === undefined) return null;
-    countExaminedPairs(this.#context.statement, pairs);
+    countExaminedPairs(this.#context.statement, pairs, this.#scan.source);
     if (pairs.length >= this.#batchSize) this.#batchSize = Math.min(MAX_BATCH_ROWS, this.#batchSize * 2);
     if (!this.#scan.lookup) return this.#decode(pairs);
     const { plan, codec } = this.#scan;

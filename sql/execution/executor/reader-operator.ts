@@ -4,15 +4,18 @@ import type { KeyRange, ValueOrPromise } from '../../../base/index.ts';
 import type { Batch, FieldType, Operator } from '../../../engine/index.ts';
 import type { DagStream } from '../../../tikv-lite/index.ts';
 import type { PhysicalReader } from '../../planning/plan/physical-plan.ts';
+import type { ReadSource } from '../../statement/usage.ts';
 import { compileDagParameters, type PushdownStreamOpener } from './dag-parameters.ts';
 import type { ExecutionContext, OperatorFactory } from './execution-context.ts';
 import { compileScanRanges } from './key-ranges.ts';
 import { LookupOperator } from './lookup-operator.ts';
+import { scanSource } from './plan-usage.ts';
 import { withScanFilter } from './scan-filter.ts';
 
 /** The state that all executions of one reader share. */
 export interface CompiledReader {
   readonly plan: PhysicalReader;
+  readonly source: ReadSource;
   readonly ranges: (context: ExecutionContext) => readonly KeyRange[];
   readonly output: readonly FieldType[];
   /** Begins an execution. */
@@ -22,6 +25,7 @@ export interface CompiledReader {
 export function compileReader(plan: PhysicalReader): OperatorFactory {
   const compiled: CompiledReader = {
     plan,
+    source: scanSource(plan.scan),
     ranges: compileScanRanges(plan.scan),
     output: plan.columns.map((column) => column.type),
     start: compileDagParameters(plan.computed),
@@ -44,9 +48,9 @@ class ReaderOperator implements Operator {
   }
 
   open(): void {
-    const { plan, ranges, start } = this.#reader;
+    const { plan, ranges, source, start } = this.#reader;
     const scanned = ranges(this.#context);
-    this.#rows = start(this.#context)(plan.dag, scanned);
+    this.#rows = start(this.#context)(plan.dag, scanned, source);
   }
 
   next(): ValueOrPromise<Batch | null> {

@@ -38,6 +38,7 @@ import { isUniqueKeyLookup } from '../../planning/optimizer/access-path.ts';
 import { hasDynamicRanges, type PhysicalScan, reordersKeys } from '../../planning/plan/physical-plan.ts';
 import { LOCK_BATCH_ROWS, MIN_ROWS_AHEAD, UNBATCHED_ROWS_AFTER_FAILURE } from '../../schema/table/lock-ahead.ts';
 import { type TableCodec, tableCodec } from '../../schema/table/table-codec.ts';
+import type { ReadSource } from '../../statement/usage.ts';
 import { countExaminedPackedRows, countExaminedPairs } from './examined-rows.ts';
 import type { ExecutionContext } from './execution-context.ts';
 import { compileIndexMerge } from './index-merge-operator.ts';
@@ -46,6 +47,7 @@ import { type PackedReader, packedReader } from './packed-reader.ts';
 import type { PaddedKeyOrder } from './padded-key-order.ts';
 import { PaddedOrderScanner } from './padded-order-scanner.ts';
 import { compilePartitionMerge } from './partition-merge.ts';
+import { scanSource } from './plan-usage.ts';
 import { hasManyRanges, MultiRangeScanOperator, OVERFETCH_FACTOR } from './ranges-operator.ts';
 import { withScanFilter } from './scan-filter.ts';
 import { type ScanKeyLookups, ScanLocker } from './scan-locker.ts';
@@ -59,6 +61,7 @@ const MIN_ESTIMATED_BATCH_ROWS = 32;
 /** The state that all executions of one scan share. */
 export interface CompiledScan extends ScanKeyLookups {
   readonly plan: PhysicalScan;
+  readonly source: ReadSource;
   readonly codec: TableCodec;
   readonly ranges: (context: ExecutionContext) => readonly KeyRange[];
   /** Set if the keys within the ranges have to be put into value order. */
@@ -91,6 +94,7 @@ export function compileScan(
   const predicate = quick.length === 0 ? undefined : compileConjunction(quick);
   const compiled: CompiledScan = {
     plan,
+    source: scanSource(plan),
     codec: tableCodec(plan.table),
     ranges: compileScanRanges(plan),
     paddedOrder: plan.paddedOrder?.sorts === 'keys' ? paddedKeyOrder(plan) : undefined,
@@ -227,7 +231,7 @@ class ScanOperator implements Operator {
 
   #packedRowsToBatch(rows: PackedRows): ValueOrPromise<Batch | undefined> {
     const { evaluation } = this.#context;
-    countExaminedPackedRows(this.#context.statement, rows);
+    countExaminedPackedRows(this.#context.statement, rows, this.#scan.source);
     this.#countRead(rows.count);
     const { batch, rows: passing } = this.#scan.readPacked(rows, evaluation, this.#topNBound);
     const keys = this.#needsKeys() ? keysOf(passing) : undefined;
@@ -316,7 +320,7 @@ class ScanOperator implements Operator {
       this.#rangeIndex++;
       return undefined;
     }
-    countExaminedPairs(this.#context.statement, pairs);
+    countExaminedPairs(this.#context.statement, pairs, this.#scan.source);
     this.#countRead(pairs.length);
     return this.#scan.lookup ? this.#lookUpRecords(pairs) : this.#decode(pairs);
   }

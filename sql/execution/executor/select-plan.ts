@@ -10,8 +10,10 @@ import type { MetadataLocks } from '../../schema/catalog/metadata-locks.ts';
 import type { PrivilegeRequirement } from '../../statement/required-privileges.ts';
 import type { ResultColumn } from '../../statement/result.ts';
 import type { ExecutablePlan, StatementContext, StatementOutcome } from '../../statement/statement-context.ts';
+import type { PlanUsage } from '../../statement/usage.ts';
 import { CompiledQuery } from './compiled-query.ts';
 import type { RowAccess } from './execution-context.ts';
+import { planUsageOf } from './plan-usage.ts';
 import { rowLocks } from './scan-locker.ts';
 import { lockTables } from './table-guard.ts';
 
@@ -26,6 +28,7 @@ export class SelectPlan implements ExecutablePlan {
   readonly isOneRow: boolean;
   readonly hasLimit: boolean;
   readonly readsWholeTable: boolean;
+  readonly usage: PlanUsage | undefined;
   /** The ids of the tables that the plan reads from columnar replicas, if those are available. */
   readonly columnarTables: readonly number[];
   readonly namedTables: ReadonlySet<number>;
@@ -56,6 +59,7 @@ export class SelectPlan implements ExecutablePlan {
     const tables = new Set<number>();
     for (const plan of plans) collectTables(plan, tables);
     this.readTables = this.isWrite || tables.size === 0 ? undefined : [...tables];
+    this.usage = planUsageOf(prepared.plan, prepared.initial);
     this.readsWholeTable = plans.some(readsWholeTable);
     this.columnarTables = [...new Set(plans.flatMap(columnarTables))];
     this.#rowAccessMode = !this.isWrite ? 'read' : locks.every(({ kind }) => kind === 'share') ? 'share' : 'write';

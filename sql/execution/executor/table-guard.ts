@@ -25,7 +25,9 @@ export function lockTables(
       () => statement.evaluation.checkInterrupted(),
       mode,
     );
-    if (isPromise(wait)) return withMetadataLockWaitStage(statement, wait);
+    if (!isPromise(wait)) continue;
+    const type = mode === 'read' ? 'SHARED_READ' : 'SHARED_WRITE';
+    return withMetadataLockWaitStage(statement, statement.usage.trackLockWait([{ tableId, type }], wait));
   }
 }
 

@@ -108,7 +108,7 @@ schema_table_lock_waits x$
   object_name varchar(64) COLLATE utf8mb4_0900_ai_ci = w.object_name
   waiting_thread_id bigint unsigned NOT NULL = w.owner_thread_id
   waiting_pid bigint unsigned = wt.processlist_id
-  waiting_account text COLLATE utf8mb4_0900_ai_ci = ps_thread_account(w.owner_thread_id)
+  waiting_account text COLLATE utf8mb4_0900_ai_ci = CONCAT(wt.processlist_user, '@', wt.processlist_host)
   waiting_lock_type varchar(32) COLLATE utf8mb4_0900_ai_ci NOT NULL = w.lock_type
   waiting_lock_duration varchar(32) COLLATE utf8mb4_0900_ai_ci NOT NULL = w.lock_duration
   waiting_query longtext COLLATE utf8mb4_0900_ai_ci as text = wt.processlist_info
@@ -117,7 +117,7 @@ schema_table_lock_waits x$
   waiting_query_rows_examined bigint unsigned = ws.rows_examined
   blocking_thread_id bigint unsigned NOT NULL = b.owner_thread_id
   blocking_pid bigint unsigned = bt.processlist_id
-  blocking_account text COLLATE utf8mb4_0900_ai_ci = ps_thread_account(b.owner_thread_id)
+  blocking_account text COLLATE utf8mb4_0900_ai_ci = CONCAT(bt.processlist_user, '@', bt.processlist_host)
   blocking_lock_type varchar(32) COLLATE utf8mb4_0900_ai_ci NOT NULL = b.lock_type
   blocking_lock_duration varchar(32) COLLATE utf8mb4_0900_ai_ci NOT NULL = b.lock_duration
   sql_kill_blocking_query varchar(31) COLLATE utf8mb4_0900_ai_ci = CONCAT('KILL QUERY ', bt.processlist_id)

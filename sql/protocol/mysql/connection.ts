@@ -10,9 +10,11 @@ import { defined, type Env, type ValueOrPromise } from '../../../base/index.ts';
 import { SqlError, sqlErrors } from '../../../engine/index.ts';
 import { nestingTooDeep } from '../../../parser/index.ts';
 import type { DumpClient } from '../../statement/binary-log.ts';
+import type { StatusCounters } from '../../statement/status-counters.ts';
 import { checkLoginAllowed, checkTransport } from './auth/admission.ts';
 import type { AuthenticationExchange, Authenticator } from './auth/authenticator.ts';
 import { ClientOrigin, type TrustedProxies } from './client-origin.ts';
+import { countCommand } from './command-counts.ts';
 import { CommandDispatcher } from './command-dispatcher.ts';
 import { EventStream } from './event-stream.ts';
 import {
@@ -90,10 +92,15 @@ export class Connection implements TransportListener, ResponseOutput, Connection
   #drainWaitStartedMs = 0;
   /** The arrival time of the running query, or 0 if there is none. */
   #queryStartedMs = 0;
+  /** The counters of the session, or of the server before the login. */
+  #counters: StatusCounters | undefined;
+  /** What it counts as if the connection closes now. */
+  #abortCounter: 'Aborted_connects' | 'Aborted_clients' | undefined;
 
   constructor(connectionId: number, host: SharedServerResources) {
     this.connectionId = connectionId;
     this.#host = host;
+    this.#counters = host.sessions.counters;
     this.#lastActivityMs = host.env.clock.monotonicMs();
     this.#writer = new PacketResultWriter(this);
     this.#dispatcher = new CommandDispatcher(this, this.#writer, () => host.statistics());
@@ -104,6 +111,7 @@ export class Connection implements TransportListener, ResponseOutput, Connection
     this.#transport = transport;
     this.#origin = new ClientOrigin(transport.remoteAddress, this.#host.proxies, this.#lastActivityMs);
     this.#busy = true;
+    this.#abortCounter = 'Aborted_connects';
     this.#authenticate().then(
       () => this.#commandDone(),
       (error) => this.#commandFailed(error),
@@ -136,7 +144,9 @@ export class Connection implements TransportListener, ResponseOutput, Connection
     if (offersTls && isSslRequest(payload)) {
       const context = await secureContext(versions);
       this.#transport?.startTls(context, this.#splitter.takeRest());
+      this.#counters?.add('Ssl_accepts');
       payload = await this.#receivePacket();
+      this.#counters?.add('Ssl_finished_accepts');
     }
     const response = this.#readHandshake(payload, capabilities);
     this.capabilities = response.capabilities;
@@ -166,7 +176,11 @@ export class Connection implements TransportListener, ResponseOutput, Connection
     } catch (error) {
       const { connectionId } = this;
       const login = { ...response, host, connectionId, tls: this.#transport?.tls ?? false };
-      if (error instanceof SqlError) this.#host.sessions.refused?.(login, error);
+      if (error instanceof SqlError) {
+        // The session factory counts the refusal.
+        this.#abortCounter = undefined;
+        this.#host.sessions.refused?.(login, error);
+      }
       throw error;
     }
   }
@@ -195,6 +209,8 @@ export class Connection implements TransportListener, ResponseOutput, Connection
     await this.#session?.close();
     this.#session = undefined;
     this.#session = await this.#host.sessions.open(identity, this);
+    this.#counters = this.#session.counters;
+    this.#abortCounter = 'Aborted_clients';
     this.#splitter.maxPacketBytes = Number(this.#session.protocolVariable('max_allowed_packet'));
     this.#session.setMultiStatements((this.capabilities & Capability.MULTI_STATEMENTS) !== 0);
     this.#writer.ok(EMPTY_OK, false);
@@ -254,6 +270,7 @@ export class Connection implements TransportListener, ResponseOutput, Connection
   onData(chunk: Buffer): void {
     if (this.#phase === 'closed' || this.#phase === 'closing') return;
     this.#lastActivityMs = this.#host.env.clock.monotonicMs();
+    this.#counters?.bytesReceived.add(chunk.length);
     if (this.#binlogEventStream !== undefined) return;
     try {
       if (this.#phase === 'handshake') this.#pushHandshakeBytes(chunk);
@@ -346,12 +363,14 @@ export class Connection implements TransportListener, ResponseOutput, Connection
 
   #runCommand(payload: Buffer): void {
     const session = this.#session as SqlSession;
+    const isQuery = payload[0] === Command.QUERY || payload[0] === Command.STMT_EXECUTE;
+    if (!isQuery && this.#counters !== undefined) countCommand(this.#counters, payload[0]);
     if (payload[0] === Command.QUIT) {
+      this.#abortCounter = undefined;
       this.#flushAndClose();
       return;
     }
     this.#busy = true;
-    const isQuery = payload[0] === Command.QUERY || payload[0] === Command.STMT_EXECUTE;
     this.#queryStartedMs = isQuery ? this.#lastActivityMs : 0;
     let done: ValueOrPromise<void> | undefined;
     try {
@@ -453,10 +472,13 @@ export class Connection implements TransportListener, ResponseOutput, Connection
     const { out } = this;
     if (out.position === 0) return;
     const transport = this.#transport as Transport;
+    if (this.#compression === undefined) this.#counters?.bytesSent.add(out.position);
     if (transport.closed) {
       out.release();
     } else if (this.#compression !== undefined) {
-      transport.write(this.#compression.encode(out.contents()));
+      const compressed = this.#compression.encode(out.contents());
+      this.#counters?.bytesSent.add(compressed.length);
+      transport.write(compressed);
       out.release();
     } else if (out.usesStreamBuffer) {
       const { buffer } = out;
@@ -541,8 +563,8 @@ export class Connection implements TransportListener, ResponseOutput, Connection
     if (this.#phase === 'handshake') {
       // While the server looks up the account, the client is not the one that is late.
       if (this.#packetWaiter === undefined && this.#busy) return;
-      if (idleMs > this.#host.options.connectTimeoutMs || this.#origin?.hasProxyHeaderTimedOut(nowMs) === true)
-        this.destroy();
+      const limitMs = this.#host.sessions.connectTimeoutMs ?? this.#host.options.connectTimeoutMs;
+      if (idleMs > limitMs || this.#origin?.hasProxyHeaderTimedOut(nowMs) === true) this.destroy();
       return;
     }
     if (this.#drainWaitStartedMs > 0) {
@@ -611,7 +633,11 @@ export class Connection implements TransportListener, ResponseOutput, Connection
     const session = this.#session;
     this.#session = undefined;
     // Until now the connection has counted towards the limit, and a shutdown has waited for its statement.
-    if (this.#phase === 'closed') this.#host.closed(this);
+    if (this.#phase === 'closed') {
+      this.#host.closed(this);
+      if (this.#abortCounter !== undefined) this.#counters?.add(this.#abortCounter);
+      this.#abortCounter = undefined;
+    }
     if (session === undefined) return;
     try {
       const closed = session.close();

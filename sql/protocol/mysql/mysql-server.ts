@@ -181,6 +181,7 @@ export class MySqlServer {
       return;
     }
     if (this.#connections.size >= this.connectionLimit) {
+      this.#host.sessions.counters?.add('Connection_errors_max_connections');
       connection.refuse(transport, sqlErrors.conCountError());
       return;
     }
@@ -204,7 +205,8 @@ export class MySqlServer {
 
   #statistics(): string {
     const uptime = Math.max(1, Math.floor((this.#host.env.clock.monotonicMs() - this.#startedMs) / 1000));
-    const { questions = 0, slowQueries = 0 } = this.#host.sessions.status ?? {};
+    const { counters } = this.#host.sessions;
+    const [questions, slowQueries] = [counters?.get('Questions') ?? 0, counters?.get('Slow_queries') ?? 0];
     return `Uptime: ${uptime}  Threads: ${this.#connections.size}  Questions: ${questions}  Slow queries: ${slowQueries}  Opens: 0  Flush tables: 1  Open tables: 0  Queries per second avg: ${(questions / uptime).toFixed(3)}`;
   }
 }

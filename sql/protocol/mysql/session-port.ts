@@ -17,6 +17,7 @@ import type {
 import type { AccountCredentials } from '../../schema/privilege/account-store.ts';
 import type { DumpClient } from '../../statement/binary-log.ts';
 import type { OkResult, ResultColumn } from '../../statement/result.ts';
+import type { StatusCounters } from '../../statement/status-counters.ts';
 import type { ResultCharset } from './messages/result-charset.ts';
 import type { TlsVersion } from './tls-versions.ts';
 import { Status } from './wire/constants.ts';
@@ -89,6 +90,8 @@ export interface DumpCommand {
 
 export interface SqlSession {
   readonly connectionId: number;
+  /** The session's status counters, to which the protocol adds its bytes and commands. */
+  readonly counters?: StatusCounters;
   /** SERVER_STATUS_* flags that the session knows: IN_TRANS, AUTOCOMMIT, NO_BACKSLASH_ESCAPES, IN_TRANS_READONLY. */
   statusFlags(): number;
   /** COM_QUERY. `sql` is a view of the packet in the client's character set, valid until the call settles. Throws SqlError. */
@@ -164,8 +167,10 @@ export interface SessionFactory {
   readonly tlsVersions?: readonly TlsVersion[];
   /** Reports a failed login to the logs. */
   refused?(login: RefusedLogin, error: SqlError): void;
-  /** The server's counters, for COM_STATISTICS. */
-  readonly status?: { readonly questions: number; readonly slowQueries: number };
+  /** The server's status counters. */
+  readonly counters?: StatusCounters;
+  /** The current value of connect_timeout. If absent, the server's option applies. */
+  readonly connectTimeoutMs?: number;
   findAccount(user: string, host: string): ValueOrPromise<AccountCredentials | undefined>;
   /** Throws SqlError (1049 unknown database, 1040 too many connections …). */
   open(identity: ConnectionIdentity, control: ConnectionControl): ValueOrPromise<SqlSession>;

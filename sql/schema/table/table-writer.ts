@@ -38,6 +38,7 @@ import {
   TransactionError,
   type TransactionErrorKind,
 } from '../../../tikv-lite/index.ts';
+import type { RowOperation } from '../../statement/usage.ts';
 import { isTemporaryTable } from '../catalog/temporary-ids.ts';
 import type { MultiValuedIndexEntry } from './array-index.ts';
 import { isSameValue, type StoredRow } from './stored-row.ts';
@@ -163,14 +164,16 @@ export class TableWriter {
   /** Writes a row whose unique keys are locked. */
   put(session: WriteSession, row: NewRow): ValueOrPromise<void> {
     const { transaction, zone } = session;
-    const order = this.#nextWriteSequence(session);
+    const order = this.#beginRowChange(session, 'insert');
     this.#changeRecord(session, row.handle, this.codec.encodeRow(row.values, zone), order);
     for (const { key, value } of row.entries) transaction.put(key, value);
     this.note(transaction, row.handle);
     return this.#changeFulltextEntries(session, undefined, row);
   }
 
-  #nextWriteSequence(session: WriteSession): StatementOrder {
+  /** Counts the change, and returns its order number. */
+  #beginRowChange(session: WriteSession, operation: RowOperation): StatementOrder {
+    session.statement.usage.countChangedRow(this.table, operation);
     if (this.#isTemporary) return 0;
     const order = session.nextWriteSequence();
     if (this.codec.dependsOnZone) session.recordTimeZone();
@@ -209,7 +212,7 @@ export class TableWriter {
   putWithDeferredCheck(session: WriteSession, row: NewRow): ValueOrPromise<void> {
     const { transaction, zone } = session;
     const { codec } = this;
-    const order = this.#nextWriteSequence(session);
+    const order = this.#beginRowChange(session, 'insert');
     const record = codec.recordKey(row.handle);
     const value = codec.encodeRow(row.values, zone);
     if (this.codec.hasRowId) transaction.put(record, value, order);
@@ -359,7 +362,7 @@ export class TableWriter {
    */
   replace(session: WriteSession, { before, after, entries }: RowChange): ValueOrPromise<void> {
     const { transaction, zone } = session;
-    const order = this.#nextWriteSequence(session);
+    const order = this.#beginRowChange(session, 'update');
     if (before.handle !== after.handle) this.#changeRecord(session, before.handle, undefined, order);
     this.#changeRecord(session, after.handle, this.codec.encodeRow(after.values, zone), order);
     this.note(transaction, after.handle);
@@ -396,7 +399,7 @@ export class TableWriter {
 
   #deleteRow(session: WriteSession, row: StoredRow): void {
     const { transaction, zone } = session;
-    const order = this.#nextWriteSequence(session);
+    const order = this.#beginRowChange(session, 'delete');
     this.#changeRecord(session, row.handle, undefined, order);
     this.note(transaction, row.handle);
     this.#deleteEntries(transaction, row, zone);

@@ -68,6 +68,11 @@ export class ClusterUserLocks {
     }
   }
 
+  /** Returns whether the local holder of the lock still waits for another gateway. */
+  isPending(name: string): boolean {
+    return this.#pendingLockNames.has(name);
+  }
+
   /** A connection that holds no other lock cannot be part of a cycle, so its wait is not recorded. */
   async #beginWait(name: string, connectionId: number): Promise<void> {
     const holdsAnother = this.#options.local.namesOf(connectionId).some((held) => held !== name);

@@ -17,7 +17,7 @@ import {
 } from '../monitoring/locks/transaction-reports.ts';
 import type { ServerLogs } from '../monitoring/logs/server-logs.ts';
 import type { SlowStatement } from '../monitoring/logs/slow-log.ts';
-import type { Process, ProcessList } from '../monitoring/process-list.ts';
+import type { MetadataLockReport, Process, ProcessList } from '../monitoring/process-list.ts';
 import type { RegisteredReplica, ReplicaIdentity, ReplicaList } from '../replication/replica-list.ts';
 import type { ClusterMembers, DetailRequest, MemberReport } from './cluster-members.ts';
 
@@ -26,6 +26,7 @@ const MAX_LOCAL_CONNECTION_ID = 2 ** 20 - 1;
 /** The timeout for a response from another gateway. */
 const RPC_TIMEOUT_MS = 3000;
 const MAX_LISTED_PROCESSES = 4096;
+const MAX_LISTED_METADATA_LOCKS = 8192;
 const MAX_PROCESSLIST_SQL_LENGTH = 1024;
 
 /** A connection of any gateway, as the process list shows it. */
@@ -46,6 +47,7 @@ type GatewayRequest =
   | { readonly kind: 'processes' }
   | { readonly kind: 'transactions'; readonly options: ReportOptions }
   | { readonly kind: 'deadlock' }
+  | { readonly kind: 'metadata-locks' }
   | { readonly kind: 'replicas' }
   | { readonly kind: 'reports'; readonly request?: DetailRequest | undefined }
   | { readonly kind: 'slow-statements' }
@@ -130,9 +132,20 @@ export class GatewayGroup {
       .sort((left, right) => left.id - right.id);
   }
 
+  /** Returns the connections of the other gateways that respond. */
+  async otherProcesses(): Promise<readonly ProcessEntry[]> {
+    return (await this.#broadcast<readonly ProcessEntry[]>({ kind: 'processes' }, false)).flatMap(([, list]) => list);
+  }
+
   /** Returns the open transactions of the other gateways that respond. */
   async otherTransactions(options: ReportOptions): Promise<readonly TransactionReport[]> {
     const lists = await this.#broadcast<readonly TransactionReport[]>({ kind: 'transactions', options }, false);
+    return lists.flatMap(([, list]) => list);
+  }
+
+  /** Returns the metadata locks of the sessions of the other gateways that respond. */
+  async otherMetadataLocks(): Promise<readonly MetadataLockReport[]> {
+    const lists = await this.#broadcast<readonly MetadataLockReport[]>({ kind: 'metadata-locks' }, false);
     return lists.flatMap(([, list]) => list);
   }
 
@@ -215,6 +228,11 @@ export class GatewayGroup {
     if (question.kind === 'processes') return this.#listLocalProcesses();
     if (question.kind === 'transactions')
       return transactionReports(processes.all(), clock, question.options).slice(0, MAX_LISTED_PROCESSES);
+    if (question.kind === 'metadata-locks')
+      return processes
+        .all()
+        .flatMap((process) => process.metadataLocks())
+        .slice(0, MAX_LISTED_METADATA_LOCKS);
     if (question.kind === 'deadlock') return deadlocks.latest === undefined ? [] : [deadlocks.latest];
     if (question.kind === 'replicas') return replicas.registered();
     if (question.kind === 'reports') return members === undefined ? [] : Promise.all([members.own(question.request)]);

@@ -32,6 +32,10 @@ export class UserLocks {
     return [...this.#locks].filter(([, { holder }]) => holder === connectionId).map(([name]) => name);
   }
 
+  awaitedBy(connectionId: number): string | undefined {
+    return this.#awaitedLocks.get(connectionId);
+  }
+
   /** True when the connection holds the lock now. */
   tryAcquire(name: string, connectionId: number): boolean {
     const lock = this.#locks.get(name);

@@ -22,6 +22,7 @@ export const SESSION_COMMANDS = {
 function runPrepare(session: Session, statement: PrepareStatement, answer: ResultDestination): ValueOrPromise<void> {
   const { name, source } = statement;
   // A previous statement of this name is deallocated even if the new one fails to prepare.
+  session.usage.counters.add('Com_stmt_prepare');
   session.prepared.deleteNamedIfExists(name.name);
   const text = source.kind === 'text' ? source.text : textOf(session.functions.userVariable(source.name));
   const prepared = session.statements.parsePrepared(Buffer.from(text, 'utf8'));
@@ -45,6 +46,7 @@ function runExecute(session: Session, statement: ExecuteStatement, answer: Resul
     store: (value: TypedValue) => session.functions.setUserVariable(name, value),
   }));
   if (prepared.isRunning === true) throw sqlErrors.psNoRecursion();
+  session.usage.counters.add('Com_stmt_execute');
   prepared.isRunning = true;
   return withFinally(
     () =>

@@ -90,6 +90,10 @@ async function runFlush(session: Session, statement: FlushStatement): Promise<vo
     session.server.usage.resetCounters();
     await session.server.gateways?.resetUsage('all');
   }
+  if (statement.targets.includes('status')) {
+    session.usage.counters.reset();
+    session.server.status.flush(session.server.processes.size);
+  }
   if (statement.targets.includes('user_resources')) {
     session.server.usage.resetHourlyUsage();
     await session.server.gateways?.resetUsage('hourly');

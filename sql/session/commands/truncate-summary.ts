@@ -18,9 +18,12 @@ export function tryTruncateSummary(session: Session, statement: Statement): bool
   const isSummary = database === SCHEMA && SUMMARY_TABLES.test(table);
   if (!(isLog || isSummary) || session.planner.schema().virtualTable(database, table) === undefined) return false;
   session.access.check([{ kind: 'table', database, table, privileges: ['DROP'] }]);
-  const { activities, logs, summaries } = session.server;
+  const { activities, logs, processes, status, summaries } = session.server;
   if (isLog) return (table === 'slow_log' ? logs.slow : logs.general).clearTable();
   if (table === DIGESTS) summaries.clear();
   if (STATEMENT_SUMMARY_TABLES.test(table)) activities.clearStatements();
+  if (table === 'events_statements_history') for (const { history } of processes.all()) history.clear();
+  if (table === 'events_errors_summary_global_by_error') status.errors.clear();
+  if (table.startsWith('table_io_waits_')) status.tables.clear();
   return true;
 }

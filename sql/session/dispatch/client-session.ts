@@ -20,6 +20,7 @@ import { Status } from '../../protocol/mysql/wire/constants.ts';
 import { describePrivilege } from '../../schema/privilege/show-privileges.ts';
 import type { DumpClient } from '../../statement/binary-log.ts';
 import type { ResultColumn } from '../../statement/result.ts';
+import type { StatusCounters } from '../../statement/status-counters.ts';
 import { SessionPrograms } from '../commands/programs/session-programs.ts';
 import type { ProcessCommand } from '../monitoring/process-list.ts';
 import { summaryOf } from '../plan-cache/prepared-statements.ts';
@@ -33,6 +34,7 @@ import { StatementDispatcher } from './statement-dispatcher.ts';
 export class ClientSession implements SqlSession {
   readonly connectionId: number;
   readonly session: Session;
+  readonly counters: StatusCounters;
   readonly #dispatcher: StatementDispatcher;
 
   constructor(server: ServerContext, connection: Pick<Session, 'identity' | 'control' | 'login'>) {
@@ -41,6 +43,7 @@ export class ClientSession implements SqlSession {
       statements: new StatementDispatcher(session),
       programs: new SessionPrograms(session),
     }));
+    this.counters = this.session.usage.counters;
     this.#dispatcher = this.session.statements as StatementDispatcher;
   }
 
@@ -68,6 +71,7 @@ export class ClientSession implements SqlSession {
 
   prepare(sql: Buffer, options?: PrepareOptions): ValueOrPromise<PreparedStatementInfo> {
     const text = this.#toUtf8(sql);
+    this.session.process.countStatement('Com_stmt_prepare');
     return this.#runClientCommand('Prepare', text, () => this.#dispatcher.prepare(Buffer.from(text), options));
   }
 
@@ -80,11 +84,13 @@ export class ClientSession implements SqlSession {
         this.#dispatcher.runPrepared(prepared, parameters, { writer, more: false }),
       );
     };
+    this.counters.add('Com_stmt_execute');
     process.summary = summaryOf(prepared, server.summaries, state);
     return this.#runClientCommand('Execute', prepared.source, () => process.run(prepared.source, run));
   }
 
   closeStatement(id: number): void {
+    this.session.process.countStatement('Com_stmt_close');
     this.session.prepared.delete(id);
   }
 

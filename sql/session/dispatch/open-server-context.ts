@@ -127,6 +127,7 @@ export async function openServerContext(
   for (const [definition, value] of persisted.assignments()) globals.set(definition, value);
   const usage = new AccountUsage(env.clock);
   const status = new ServerStatus(env.clock);
+  sharedPlanner.catalog.listeners.add((tables) => status.tables.followSchema(tables, sharedPlanner.catalog.snapshot()));
   const resources = new ResourceControl({
     env,
     groups: await ResourceGroupStore.open(storage),

@@ -13,9 +13,11 @@ import type { BoundParameter, ResultWriter } from '../../protocol/mysql/session-
 import { HistoricalSchema } from '../../schema/catalog/past-schema.ts';
 import type { ReplayedRows } from '../../statement/event-decoder.ts';
 import { type ExecutablePlan, SchemaChangedError } from '../../statement/statement-context.ts';
+import type { CommandCounter } from '../../statement/status-counters.ts';
 import { isSchemaChange, traitsOf } from '../../statement/traits.ts';
 import { hasInto, selectInto } from '../commands/select-into.ts';
 import { variableHintsOf, withHintedVariables } from '../commands/variable-hints.ts';
+import { commandCounterOf } from '../monitoring/command-counters.ts';
 import { type LiteralValues, literalValues } from '../plan-cache/plan-cache.ts';
 import type { PlanRequest } from '../plan-cache/plan-settings.ts';
 import { findCachedPlan, withPlan } from '../plan-cache/prepared-plans.ts';
@@ -80,7 +82,7 @@ export class PlannedStatements {
     const known = plans.find(normalized, literals, state.planning.settings, planner);
     if (!this.#suitsSnapshot(known?.plan)) return runParsed(text, writer);
     if (known === undefined) return this.#planSqlText(text, literals, answer, runParsed, origin);
-    if (origin === 'client') this.#startStatement();
+    if (origin === 'client') this.#startStatement(known.counter);
     const done = this.#runner.run(known.plan, literals.values, known.kind, known.ignore, answer);
     return isPromise(done)
       ? this.#retryOnSchemaChange(done, () => this.runCached(text, answer, runParsed, origin))
@@ -93,8 +95,8 @@ export class PlannedStatements {
     return behind === undefined || cached?.dependencies?.match(behind.pinned) === true;
   }
 
-  #startStatement(): void {
-    this.#session.server.status.queries++;
+  #startStatement(counter: CommandCounter): void {
+    if (this.#replanCount === 0) this.#session.process.countStatement(counter);
     this.#session.state.startDiagnostics();
   }
 
@@ -133,14 +135,15 @@ export class PlannedStatements {
     const { hash } = normalizer;
     const key = { hash, skeleton: normalizer.copyNormalizedBytes() };
     const isRepeated = plans.shouldCache(hash, literals);
-    if (origin === 'client') this.#startStatement();
+    const counter = commandCounterOf(statement);
+    if (origin === 'client') this.#startStatement(counter);
     const request = { ...this.#session.plans.request(literals.types), parameterValues: literals.values };
     const run = (ready: ExecutablePlan): ValueOrPromise<void> => {
       const kind = statementKindOf(statement);
       const ignore = hasIgnoreModifier(statement);
       const isWorthKeeping = isRepeated || (ready.columnarTables?.length ?? 0) > 0;
       if (isWorthKeeping && ready.cacheable && request.fitsKey()) {
-        plans.add(key, literals, state.planning.settings, planner, { plan: ready, kind, ignore, memoryBytes });
+        plans.add(key, literals, state.planning.settings, planner, { plan: ready, kind, ignore, counter, memoryBytes });
       }
       const done = this.#runner.run(ready, literals.values, kind, ignore, answer);
       return isPromise(done)

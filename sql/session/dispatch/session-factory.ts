@@ -14,8 +14,8 @@ import { capabilitiesOf } from '../../schema/catalog/storage-capabilities.ts';
 import { AccountAccess, fullAccess, INTERNAL_ACCOUNT } from '../../schema/privilege/account-access.ts';
 import type { AccountCredentials } from '../../schema/privilege/account-store.ts';
 import type { RoleSettings } from '../../schema/privilege/roles.ts';
+import type { StatusCounters } from '../../statement/status-counters.ts';
 import { INTERNAL_CONNECTION_ID } from '../monitoring/process-list.ts';
-import type { ServerStatus } from '../monitoring/server-status.ts';
 import { AccountLimits, checkConnections } from '../state/account-limits.ts';
 import type { ServerContext } from '../state/server-context.ts';
 import { roleSettings } from '../variables/role-settings.ts';
@@ -43,8 +43,12 @@ export class SqlSessionFactory implements SessionFactory {
     return this.#server.globals.number('max_connections') + 1;
   }
 
-  get status(): ServerStatus {
-    return this.#server.status;
+  get connectTimeoutMs(): number {
+    return this.#server.globals.number('connect_timeout') * 1000;
+  }
+
+  get counters(): StatusCounters {
+    return this.#server.status.counters;
   }
 
   get requiresSecureTransport(): boolean {
@@ -94,7 +98,10 @@ export class SqlSessionFactory implements SessionFactory {
     const access = new AccountAccess(accounts, account, identity.host, this.#roleSettings);
     const isNew = processes.find(identity.connectionId) === undefined;
     const isFull = isNew && processes.size >= this.maxConnections - 1;
-    if (isFull && !access.hasGlobalPrivilege('CONNECTION_ADMIN', 'SUPER')) throw sqlErrors.conCountError();
+    if (isFull && !access.hasGlobalPrivilege('CONNECTION_ADMIN', 'SUPER')) {
+      status.counters.add('Connection_errors_max_connections');
+      throw sqlErrors.conCountError();
+    }
     if (identity.database !== undefined) {
       access.checkDatabase(identity.database);
       if (!sharedPlanner.hasDatabase(identity.database)) throw sqlErrors.badDb(identity.database);
@@ -107,8 +114,8 @@ export class SqlSessionFactory implements SessionFactory {
     processes.add(process);
     this.#server.logs.logConnect(process.logFields, { tls: identity.tls, errno: 0, attributes: identity.attributes });
     activities.of(identity.user, identity.host).connections++;
-    status.connections++;
-    status.maxUsedConnections = Math.max(status.maxUsedConnections, processes.size);
+    status.counters.add('Connections');
+    status.noteOpenConnections(processes.size);
     return session;
   }
 

@@ -39,6 +39,7 @@ import { type StatementTraits, traitsOf } from '../../statement/traits.ts';
 import { createInTransaction, startsTransaction } from '../commands/create-in-transaction.ts';
 import { describePrepared } from '../commands/describe-prepared.ts';
 import { tryTruncateSummary } from '../commands/truncate-summary.ts';
+import { commandCounterOf } from '../monitoring/command-counters.ts';
 import { MAX_PARAMETERS } from '../plan-cache/limits.ts';
 import { CachedPreparedStatement, type PreparedStatement } from '../plan-cache/prepared-statements.ts';
 import { textWithValues, trimmedText } from '../state/binlog-metadata.ts';
@@ -135,13 +136,13 @@ export class StatementDispatcher implements StatementRunner {
     text: Buffer,
     writer: ResultWriter,
   ): Promise<void> {
-    const { env, planRunner, process } = this.#session;
+    const { env, process } = this.#session;
     let started = first;
     for (let count = 1; ; count++) {
       if (isPromise(started.done)) await started.done;
       if (started.next >= text.length) return;
       process.nextStatement(text.subarray(started.next));
-      planRunner.begin();
+      this.begin();
       if (count % STATEMENTS_PER_YIELD === 0) await yieldNow(env.timers);
       const parsed = this.#parseNext(statements, started.next, text);
       started = this.#runNext(isPromise(parsed) ? await parsed : parsed, started.next, text, writer);
@@ -202,7 +203,8 @@ export class StatementDispatcher implements StatementRunner {
   ): ValueOrPromise<void> {
     const session = this.#session;
     const { limits } = session.login;
-    session.server.status.queries++;
+    if (answer.isExpression !== true && answer.isInternal !== true)
+      session.process.countStatement(commandCounterOf(statement));
     const mayCommit = answer.more || hasEffectBeyondSession(statement, traits);
     if (mayCommit !== undefined) session.process.declareMayCommit(mayCommit);
     const isCounted = limits?.checksEveryStatement === true && session.programs.running.length === 0;

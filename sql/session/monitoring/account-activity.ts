@@ -5,6 +5,8 @@
 
 import { memoized } from '../../../base/index.ts';
 import { MAX_TRACKED_ACCOUNTS } from './limits.ts';
+import { StatementWork } from './session-usage.ts';
+import type { FinishedStatement } from './statement-history.ts';
 
 export class StatementTotals {
   count = 0;
@@ -18,8 +20,10 @@ export class StatementTotals {
   totalMs = 0;
   leastMs = Number.POSITIVE_INFINITY;
   mostMs = 0;
+  work: StatementWork | undefined;
 
-  add(tookMs: number, rowsAffected: number, rowsSent: number, warnings: number): void {
+  add(statement: FinishedStatement): void {
+    const { tookMs, rowsAffected, rowsSent, warnings, work } = statement;
     this.count++;
     this.totalMs += tookMs;
     if (tookMs < this.leastMs) this.leastMs = tookMs;
@@ -27,6 +31,15 @@ export class StatementTotals {
     this.rowsAffected += rowsAffected;
     this.rowsSent += rowsSent;
     this.warnings += warnings;
+    this.rowsExamined += statement.rowsExamined;
+    if (statement.isFullScan) this.scans++;
+    if (statement.failure !== undefined) this.errors++;
+    if (work !== undefined) this.#addWork(work);
+  }
+
+  #addWork(work: StatementWork): void {
+    this.work ??= new StatementWork();
+    this.work.merge(work);
   }
 
   /** Adds the counts of `other`. */
@@ -38,6 +51,7 @@ export class StatementTotals {
     this.rowsSent += other.rowsSent;
     this.rowsExamined += other.rowsExamined;
     this.scans += other.scans;
+    if (other.work !== undefined) this.#addWork(other.work);
     this.totalMs += other.totalMs;
     this.leastMs = Math.min(this.leastMs, other.leastMs);
     this.mostMs = Math.max(this.mostMs, other.mostMs);

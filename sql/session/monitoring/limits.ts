@@ -1,9 +1,13 @@
 /** Limits of statement summaries and of the general, slow and audit logs. */
 
 /**
- * The maximum number of rows in performance_schema.events_statements_summary_by_digest. Further digests share one row.
+ * The maximum number of rows in performance_schema.events_statements_summary_by_digest. When it is reached, the least
+ * recently used digests are merged into one row.
  */
 export const MAX_STATEMENT_SUMMARIES = 2_000;
+
+/** The number of statements of each session in performance_schema.events_statements_history. */
+export const MAX_HISTORY_STATEMENTS = 10;
 
 /** The maximum number of user and host pairs that performance_schema counts separately. Further ones share one row. */
 export const MAX_TRACKED_ACCOUNTS = 1_000;

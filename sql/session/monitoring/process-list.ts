@@ -2,6 +2,8 @@
 
 import type { Clock, Ts } from '../../../base/index.ts';
 import type { Transaction } from '../../../tikv-lite/index.ts';
+import type { SessionUsage } from './session-usage.ts';
+import type { StatementHistory } from './statement-history.ts';
 
 /** The connection id of internal sessions. No client has it. */
 export const INTERNAL_CONNECTION_ID = 0;
@@ -18,6 +20,17 @@ export interface OpenTransaction {
 }
 
 export type ProcessCommand = 'Sleep' | 'Query' | 'Execute' | 'Prepare' | 'Binlog Dump' | 'Binlog Dump GTID';
+
+/** A row of performance_schema.metadata_locks, as plain JSON so that gateways can send it to each other. */
+export interface MetadataLockReport {
+  readonly connectionId: number;
+  readonly user: string;
+  readonly objectType: 'TABLE' | 'GLOBAL' | 'COMMIT' | 'BACKUP LOCK' | 'USER LEVEL LOCK';
+  readonly schema?: string | undefined;
+  readonly name?: string | undefined;
+  readonly type: string;
+  readonly status: 'PENDING' | 'GRANTED';
+}
 
 /** A session as the process list shows it. */
 export interface Process {
@@ -48,6 +61,11 @@ export interface Process {
    */
   lastStatement(): string | null;
   kill(target: 'connection' | 'query'): void;
+  readonly usage: SessionUsage;
+  readonly history: StatementHistory;
+  readonly preparedStatementCount: number;
+  /** Returns the metadata locks that the session holds or waits for. */
+  metadataLocks(): readonly MetadataLockReport[];
   isCompressed(): boolean;
   /** The connection attributes that the client sent at login. */
   readonly identity: { readonly attributes: ReadonlyMap<string, string> };

@@ -1,23 +1,72 @@
-/** The server's counters for SHOW STATUS. */
+/** The server's totals for SHOW STATUS and performance_schema. */
 
-import type { Clock } from '../../../base/index.ts';
+import { type Clock, memoized } from '../../../base/index.ts';
+import type { SqlError } from '../../../engine/index.ts';
+import { StatusCounters } from '../../statement/status-counters.ts';
+import { TableUsages } from './table-usage.ts';
+
+interface ErrorTotals {
+  readonly sqlState: string;
+  count: number;
+  /** In Unix milliseconds. */
+  readonly firstMs: number;
+  lastMs: number;
+}
 
 export class ServerStatus {
-  readonly #clock: Clock;
-  readonly #startedMs: number;
-  questions = 0;
-  queries = 0;
-  connections = 0;
-  abortedConnects = 0;
+  readonly counters = new StatusCounters();
+  readonly tables = new TableUsages();
+  /** The errors that statements have returned. The keys are error numbers, which have 16 bits. */
+  readonly errors = new Map<number, ErrorTotals>();
+  /** On the monotonic clock. */
+  readonly startedMs: number;
+  deadlocks = 0;
+  rowLockTimeouts = 0;
+  longestRowLockWaitMs = 0;
   maxUsedConnections = 0;
-  slowQueries = 0;
+  /** In Unix milliseconds. */
+  maxUsedConnectionsAtMs: number;
+  readonly #clock: Clock;
+  #flushedMs: number;
 
   constructor(clock: Clock) {
     this.#clock = clock;
-    this.#startedMs = clock.monotonicMs();
+    this.startedMs = clock.monotonicMs();
+    this.#flushedMs = this.startedMs;
+    this.maxUsedConnectionsAtMs = clock.nowMs();
   }
 
   uptimeSeconds(): number {
-    return Math.floor((this.#clock.monotonicMs() - this.#startedMs) / 1000);
+    return Math.floor((this.#clock.monotonicMs() - this.startedMs) / 1000);
+  }
+
+  secondsSinceFlush(): number {
+    return Math.floor((this.#clock.monotonicMs() - this.#flushedMs) / 1000);
+  }
+
+  noteOpenConnections(count: number): void {
+    if (count <= this.maxUsedConnections) return;
+    this.maxUsedConnections = count;
+    this.maxUsedConnectionsAtMs = this.#clock.nowMs();
+  }
+
+  countRowLockWait(waitedMs: number): void {
+    this.counters.add('Innodb_row_lock_waits');
+    this.counters.add('Innodb_row_lock_time', waitedMs);
+    this.longestRowLockWaitMs = Math.max(this.longestRowLockWaitMs, waitedMs);
+  }
+
+  countError({ errno, sqlState }: SqlError): void {
+    const nowMs = this.#clock.nowMs();
+    const totals = memoized(this.errors, errno, () => ({ sqlState, count: 0, firstMs: nowMs, lastMs: nowMs }));
+    totals.count++;
+    totals.lastMs = nowMs;
+  }
+
+  /** Implements the server's part of FLUSH STATUS. */
+  flush(openConnections: number): void {
+    this.#flushedMs = this.#clock.monotonicMs();
+    this.maxUsedConnections = 0;
+    this.noteOpenConnections(openConnections);
   }
 }

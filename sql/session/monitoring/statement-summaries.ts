@@ -8,6 +8,7 @@ import { digestText, mentionsPassword, type ParserMode, withoutSecrets } from '.
 import { StatementTotals } from './account-activity.ts';
 import { MAX_STATEMENT_SUMMARIES, MAX_SUMMARY_SAMPLE_CHARACTERS } from './limits.ts';
 import { statementEvent } from './statement-events.ts';
+import type { FinishedStatement } from './statement-history.ts';
 
 /** The latency histogram has buckets that are 19 % apart, starting at one microsecond. */
 const BUCKETS_PER_DOUBLING = 4;
@@ -20,6 +21,8 @@ const MAX_CACHED_SQL_BYTES = 256;
 const MAX_CACHED_PREPARED_SQL_BYTES = 2_048;
 /** The limit of the cache from normalized-text hash to summary. Many hashes can share one digest. */
 const MAX_CACHED_HASHES = 4 * MAX_STATEMENT_SUMMARIES;
+/** Summaries are evicted in batches, so that an execution does not have to maintain their order. */
+const SUMMARIES_PER_EVICTION = MAX_STATEMENT_SUMMARIES / 8;
 
 /** Matches the digests of writes and locking reads. */
 const LOCKING_STATEMENT = /^(INSERT|UPDATE|DELETE|REPLACE|LOAD|CALL|EXECUTE)\b| FOR (UPDATE|SHARE)\b| IN SHARE MODE\b/;
@@ -39,12 +42,14 @@ export interface FailedStatement extends StatementFailure {
 export class StatementSummary extends StatementTotals {
   /** The current database. */
   readonly schema: string | null;
-  /** Null in the overflow summary, which counts all digests beyond the limit. */
+  /** Null in the overflow summary, which has the totals of the evicted digests. */
   readonly text: string | null;
   readonly sample: string | null;
   /** The kind of statement, as performance_schema names it. */
   readonly event: string;
   readonly mayLock: boolean;
+  /** The summary is no longer listed, so a statement that still refers to it must look its digest up again. */
+  isEvicted = false;
   firstMs = 0;
   lastMs = 0;
   lastFailure: FailedStatement | undefined;
@@ -59,34 +64,32 @@ export class StatementSummary extends StatementTotals {
     this.mayLock = text === null || LOCKING_STATEMENT.test(text);
   }
 
-  /** Counts one execution and its latency. `endedMs` is on the monotonic clock. */
-  addExecution(endedMs: number, tookMs: number, rowsAffected: number, rowsSent: number, warnings: number): void {
-    if (this.count === 0) this.firstMs = endedMs;
-    this.lastMs = endedMs;
-    this.add(tookMs, rowsAffected, rowsSent, warnings);
-    this.#latencyHistogram[latencyBucketOf(tookMs)]!++;
+  /** Counts one execution and its latency. */
+  addExecution(statement: FinishedStatement): void {
+    if (this.count === 0) this.firstMs = statement.endedMs;
+    this.lastMs = statement.endedMs;
+    this.add(statement);
+    this.#latencyHistogram[latencyBucketOf(statement.tookMs)]!++;
   }
 
-  /** Counts what an execution has read. */
-  recordReads(own: StatementTotals, rowsExamined: number, isFullScan: boolean): void {
-    this.rowsExamined += rowsExamined;
-    own.rowsExamined += rowsExamined;
-    if (!isFullScan) return;
-    this.scans++;
-    own.scans++;
+  /** Adds all executions of `other`. */
+  addSummary(other: StatementSummary): void {
+    if (other.count === 0) return;
+    this.firstMs = this.count === 0 ? other.firstMs : Math.min(this.firstMs, other.firstMs);
+    this.lastMs = Math.max(this.lastMs, other.lastMs);
+    this.merge(other);
+    for (let at = 0; at < LATENCY_BUCKETS; at++) this.#latencyHistogram[at]! += other.#latencyHistogram[at]!;
   }
 
   /** The message is dropped if `sent`, the statement's text, may hold a password: messages quote values. */
-  recordFailure(own: StatementTotals, failure: StatementFailure, sent: string): void {
-    this.errors++;
-    own.errors++;
-    const isSecret = this.text === null || mentionsPassword(sent);
+  recordFailure(failure: StatementFailure, sent: string, atMs: number): void {
+    const isSecret = mentionsPassword(sent);
     // The strings are copied. An error object retains its stack, and a sliced string retains its source.
     this.lastFailure = {
       errno: failure.errno,
       message: isSecret ? '' : detachString(failure.message),
       sample: isSecret ? null : detachString(withoutSecrets(sent).slice(0, MAX_SUMMARY_SAMPLE_CHARACTERS)),
-      atMs: this.lastMs,
+      atMs,
     };
   }
 
@@ -157,12 +160,26 @@ export class StatementSummaries {
     const key = `${schema ?? ''}\0${digest}`;
     const known = this.#byDigest.get(key);
     if (known !== undefined) return known;
-    if (this.#byDigest.size >= MAX_STATEMENT_SUMMARIES) return this.#overflowSummary;
+    if (this.#byDigest.size >= MAX_STATEMENT_SUMMARIES) this.#evictLeastRecentlyUsed();
     const sent = text.toString('utf8', 0, MAX_SUMMARY_SAMPLE_CHARACTERS);
     const sample = mentionsPassword(sent) || mentionsPassword(digest) ? null : withoutSecrets(sent);
     const summary = new StatementSummary(schema, digest, sample);
     this.#byDigest.set(key, summary);
     return summary;
+  }
+
+  #evictLeastRecentlyUsed(): void {
+    const oldestFirst = [...this.#byDigest].sort(([, left], [, right]) => left.lastMs - right.lastMs);
+    for (const [key, summary] of oldestFirst.slice(0, SUMMARIES_PER_EVICTION)) {
+      summary.isEvicted = true;
+      this.#byDigest.delete(key);
+      this.#overflowSummary.addSummary(summary);
+    }
+    for (const [text, { isEvicted }] of this.#byText.entries) if (isEvicted) this.#byText.delete(text);
+    for (const [schema, byHash] of this.#byHash) {
+      for (const [hash, { isEvicted }] of byHash) if (isEvicted && byHash.delete(hash)) this.#cachedHashCount--;
+      if (byHash.size === 0) this.#byHash.delete(schema);
+    }
   }
 
   /** Returns the summaries that have at least one execution. */
@@ -177,6 +194,7 @@ export class StatementSummaries {
 
   /** TRUNCATE TABLE performance_schema.events_statements_summary_by_digest. */
   clear(): void {
+    for (const summary of this.#byDigest.values()) summary.isEvicted = true;
     this.#byDigest.clear();
     this.#byHash.clear();
     this.#byText.clear();

@@ -13,6 +13,7 @@ import { type Datum, Decimal, type FieldType, fieldTypes } from '../../../engine
 import { LITERAL_KIND, type NormalizedStatement, type Normalizer } from '../../../parser/index.ts';
 import type { SchemaSource } from '../../schema/catalog/plan-schema.ts';
 import type { ExecutablePlan, StatementKind } from '../../statement/statement-context.ts';
+import type { CommandCounter } from '../../statement/status-counters.ts';
 import { MAX_PLANS_PER_STATEMENT, MAX_VALUE_SPECIFIC_PLANS } from './limits.ts';
 import { type PlanSettings, PlanSettingsPool } from './plan-settings.ts';
 import { isStillUsable } from './prepared-plans.ts';
@@ -26,6 +27,7 @@ export interface CachedStatement {
   readonly plan: ExecutablePlan;
   readonly kind: StatementKind;
   readonly ignore: boolean;
+  readonly counter: CommandCounter;
   /** The plan's approximate size. */
   readonly memoryBytes: number;
 }

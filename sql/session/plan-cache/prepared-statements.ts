@@ -38,7 +38,7 @@ export function summaryOf(
   state: { readonly database: string | null; readonly sqlMode: ParserMode },
 ): StatementSummary {
   const { database, sqlMode } = prepared.settings ?? state;
-  if (prepared.summary === undefined || prepared.summarizedIn !== database) {
+  if (prepared.summary === undefined || prepared.summary.isEvicted || prepared.summarizedIn !== database) {
     prepared.summary = summaries.ofPrepared(database, prepared.source, sqlMode);
     prepared.summarizedIn = database;
   }
@@ -100,8 +100,12 @@ export class PreparedStatements {
   readonly #byName = new Map<string, CachedPreparedStatement>();
   #nextId = 1;
 
+  get size(): number {
+    return this.#byId.size + this.#byName.size;
+  }
+
   #checkStatementLimit(): void {
-    if (this.#byId.size + this.#byName.size >= MAX_PREPARED_STATEMENTS) {
+    if (this.size >= MAX_PREPARED_STATEMENTS) {
       throw sqlErrors.maxPreparedStmtCountReached(MAX_PREPARED_STATEMENTS);
     }
   }

@@ -11,6 +11,7 @@ import type { LockRequest, SessionLock } from '../../schema/catalog/explicit-loc
 import type { LockWaitOptions } from '../../schema/catalog/server-locks.ts';
 import type { ExplicitSessionLocks } from '../../statement/statement-context.ts';
 import type { StatementTraits } from '../../statement/traits.ts';
+import { type TableLockUse, tableLockUses } from '../../statement/usage.ts';
 import { checkLocked, type LockedTable, lockRequestFor, refreshLockedTables, tablesToLock } from './locked-tables.ts';
 import type { Session } from './session.ts';
 
@@ -18,6 +19,10 @@ type ServerLock = 'read' | 'backup';
 type TableResolver = (schema: CatalogSnapshot) => readonly LockedTable[];
 
 const TABLE_LOCK_STAGE = 'Waiting for table metadata lock';
+
+function explicitLockUses({ read = [], write = [] }: LockRequest): TableLockUse[] {
+  return [...tableLockUses(read, 'SHARED_READ_ONLY'), ...tableLockUses(write, 'SHARED_NO_READ_WRITE')];
+}
 
 export class HeldLocks implements ExplicitSessionLocks {
   /** The wait state for the process list, in MySQL's wording. */
@@ -27,6 +32,8 @@ export class HeldLocks implements ExplicitSessionLocks {
    * checks.
    */
   innerDepth = 0;
+  /** The session is acquiring the global read lock or the backup lock. */
+  isLockingServer = false;
   readonly #session: Session;
   readonly #serverWideLocks: { read: SessionLock | undefined; backup: SessionLock | undefined } = {
     read: undefined,
@@ -59,6 +66,10 @@ export class HeldLocks implements ExplicitSessionLocks {
   /** Whether LOCK TABLES is in effect, even if only on temporary tables. */
   get hasTables(): boolean {
     return this.#tableLock !== undefined;
+  }
+
+  get tableLocks(): readonly TableLockUse[] {
+    return explicitLockUses(lockRequestFor(this.#tables, this.#session.planner.schema()));
   }
 
   /** Whether FLUSH TABLES WITH READ LOCK is in effect. */
@@ -95,7 +106,9 @@ export class HeldLocks implements ExplicitSessionLocks {
     const { metadataLocks } = this.#session.planner.catalog;
     if (!metadataLocks.hasWriteLocks || tableIds === undefined) return undefined;
     if (metadataLocks.isReadable(tableIds, this.name)) return undefined;
-    return metadataLocks.waitUntilReadable(tableIds, this.name, this.patience);
+    const blocked = tableIds.filter((id) => !metadataLocks.isReadable([id], this.name));
+    const wait = metadataLocks.waitUntilReadable(tableIds, this.name, this.patience);
+    return this.#session.usage.trackLockWait(tableLockUses(blocked, 'SHARED_READ'), wait);
   }
 
   // ---- locking --------------------------------------------------------------------------------------------------------
@@ -126,13 +139,16 @@ export class HeldLocks implements ExplicitSessionLocks {
   }
 
   async #acquireTableLocks(resolve: TableResolver): Promise<void> {
-    const { env, planner } = this.#session;
+    const { env, planner, usage } = this.#session;
     const { patience } = this;
     const deadlineMs = env.clock.monotonicMs() + patience.timeoutMs;
     const wait = { ...patience, own: this.name, onQueued: () => patience.waitsFor(TABLE_LOCK_STAGE) };
     const request = lockRequestFor(resolve(planner.schema()), planner.schema());
     try {
-      await planner.catalog.lockQueue.inTurn(request, wait, () => this.#lockResolvedTables(resolve, deadlineMs));
+      const locked = planner.catalog.lockQueue.inTurn(request, wait, () =>
+        this.#lockResolvedTables(resolve, deadlineMs),
+      );
+      await usage.trackLockWait(explicitLockUses(request), locked);
     } finally {
       this.stage = undefined;
     }
@@ -163,6 +179,7 @@ export class HeldLocks implements ExplicitSessionLocks {
 
   async #acquireLock(wish: LockRequest, stage: string, wait = this.patience): Promise<SessionLock> {
     this.stage = stage;
+    this.isLockingServer = wish.server !== undefined;
     try {
       const { planner, process, state } = this.#session;
       // The session is killed if its locks are lost without being released.
@@ -177,6 +194,7 @@ export class HeldLocks implements ExplicitSessionLocks {
       }
       return lock;
     } finally {
+      this.isLockingServer = false;
       this.stage = undefined;
     }
   }

@@ -121,6 +121,7 @@ export class PlanRunner {
     if (selectLimit < MAX_SELECT_LIMIT && kind === 'select' && plan.hasLimit !== true && isForClient) {
       run.selectLimit = selectLimit;
     }
+    if (plan.usage !== undefined) this.#session.usage.countPlan(plan.usage);
     if (outer !== undefined) return this.#runNestedStatement(plan, run, answer);
     this.readsWholeTable = plan.readsWholeTable === true && !isInProgram;
     if (this.#keepsWaitResults) this.waits.restart();
@@ -214,7 +215,9 @@ export class PlanRunner {
   #deadlineMs(plan: ExecutablePlan, kind: StatementKind): number {
     if (kind !== 'select') return 0;
     const limitMs = plan.maxExecutionTimeMs ?? this.#session.state.maxExecutionMs;
-    return limitMs === 0 ? 0 : this.#session.env.clock.monotonicMs() + limitMs;
+    if (limitMs === 0) return 0;
+    this.#session.usage.counters.add('Max_execution_time_set');
+    return this.#session.env.clock.monotonicMs() + limitMs;
   }
 
   #runAttempt(
@@ -345,6 +348,7 @@ export class PlanRunner {
     const failure = isTransactionError ? transactionFailure(error, false, this.#session.planner.schema()) : undefined;
     // An error that ends the transaction also ends the outer statement. No condition handler can catch it.
     if (run.parent !== undefined && failure?.endsTransaction === true) throw error;
+    if (isTransactionError && error.kind === 'lock-wait-timeout') this.#session.server.status.rowLockTimeouts++;
     const undone =
       failure?.endsTransaction === true
         ? chain(this.#recordDeadlock(error), () => this.#session.transaction.abort(failure.error))
@@ -357,6 +361,7 @@ export class PlanRunner {
   #recordDeadlock(error: unknown): ValueOrPromise<void> {
     const { server, transaction } = this.#session;
     if (!(error instanceof DeadlockError) || transaction.open === undefined) return undefined;
+    server.status.deadlocks++;
     return server.deadlocks.record(transaction.open.startTs, error.waitChain, error.key);
   }
 

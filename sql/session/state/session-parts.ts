@@ -69,6 +69,8 @@ export function openTransactionControl(session: Session): TransactionControl {
     snapshot: () => state.snapshot,
     serverError: () => readOnlyServerError(server.globals, session.access),
     lockWaitTimeoutMs: () => state.numericVariable('innodb_lock_wait_timeout') * 1000,
+    onLockWait: (waitedMs) => session.usage.countRowLockWait(waitedMs),
+    counters: session.usage.counters,
     features: () => server.sharedPlanner.catalog.features,
     maxBytes: server.transactionBytes,
     spill: server.memory.files && {

@@ -9,6 +9,7 @@ import { textForProcessList } from '../../../parser/index.ts';
 import type { ConnectionIdentity } from '../../protocol/mysql/session-port.ts';
 import { Capability } from '../../protocol/mysql/wire/constants.ts';
 import { splitAccountName } from '../../schema/privilege/account-store.ts';
+import type { CommandCounter } from '../../statement/status-counters.ts';
 import type { AccountActivity } from '../monitoring/account-activity.ts';
 import { MAX_SUMMARY_SAMPLE_CHARACTERS } from '../monitoring/limits.ts';
 import type { GeneralCommand } from '../monitoring/logs/general-log.ts';
@@ -16,10 +17,13 @@ import type { LoggedSession } from '../monitoring/logs/logged-session.ts';
 import { loggedText, StatementEnd } from '../monitoring/logs/statement-end.ts';
 import {
   INTERNAL_CONNECTION_ID,
+  type MetadataLockReport,
   type OpenTransaction,
   type Process,
   type ProcessCommand,
 } from '../monitoring/process-list.ts';
+import type { SessionUsage } from '../monitoring/session-usage.ts';
+import { StatementHistory } from '../monitoring/statement-history.ts';
 import type { StatementSummary } from '../monitoring/statement-summaries.ts';
 import { tracedStatement } from '../monitoring/traced-statement.ts';
 import type { BinlogDumpReader } from '../replication/binlog-reader.ts';
@@ -27,9 +31,11 @@ import { DEFAULT_GROUP } from '../resource-groups/resource-group.ts';
 import { trimmedText } from './binlog-metadata.ts';
 import { StatementInResourceGroup } from './grouped-statement.ts';
 import { MAX_SHOWN_STATEMENT_CHARACTERS } from './limits.ts';
+import { metadataLockReports } from './metadata-lock-reports.ts';
 import type { Session } from './session.ts';
 
 const NO_TEXT = Buffer.alloc(0);
+const QUERY_TIMEOUT_ERRNO = 3024;
 
 export class SessionProcess implements Process {
   readonly connectionId: number;
@@ -38,6 +44,8 @@ export class SessionProcess implements Process {
   readonly account: string;
   readonly identity: ConnectionIdentity;
   readonly transaction: OpenTransaction;
+  readonly usage: SessionUsage;
+  readonly history = new StatementHistory();
   /** The current statement of a multi-statement text. */
   currentPart: Buffer | undefined;
   sinceMs: number;
@@ -79,6 +87,7 @@ export class SessionProcess implements Process {
     this.host = identity.host;
     this.account = session.login.account;
     this.transaction = session.transaction;
+    this.usage = session.usage;
     this.sinceMs = server.env.clock.monotonicMs();
     this.#activity = server.activities.of(identity.user, identity.host);
   }
@@ -154,6 +163,26 @@ export class SessionProcess implements Process {
     return this.currentText?.() ?? trimmedText(this.#sqlText ?? NO_TEXT);
   }
 
+  get preparedStatementCount(): number {
+    return this.#session.prepared.size;
+  }
+
+  metadataLocks(): readonly MetadataLockReport[] {
+    return metadataLockReports(this.#session);
+  }
+
+  /** Counts a statement of the client or of a stored program. The server's own statements do not count. */
+  countStatement(counter: CommandCounter): void {
+    if (this.connectionId === INTERNAL_CONNECTION_ID) return;
+    this.usage.counters.queries.add(1);
+    this.usage.counters.add(counter);
+  }
+
+  #beginClientStatement(): void {
+    this.usage.work = undefined;
+    if (this.connectionId !== INTERNAL_CONNECTION_ID) this.usage.counters.questions.add(1);
+  }
+
   isCompressed(): boolean {
     return (this.identity.capabilities & Capability.COMPRESS) !== 0;
   }
@@ -216,7 +245,7 @@ export class SessionProcess implements Process {
 
   begin(command: ProcessCommand, text: Buffer | undefined): void {
     this.#statementMayCommit = command === 'Query' || command === 'Execute' ? undefined : false;
-    const { env, logs, status } = this.#session.server;
+    const { env, logs } = this.#session.server;
     this.#command = command;
     this.#sqlText = text;
     this.currentText = undefined;
@@ -224,7 +253,7 @@ export class SessionProcess implements Process {
     this.sinceMs = env.clock.monotonicMs();
     this.#statementStartMs = this.sinceMs;
     this.clearQueryKill();
-    status.questions++;
+    if (command !== 'Prepare') this.#beginClientStatement();
     env.timers.scheduler.noteRequest();
     if (logs.logsCommands && (command === 'Query' || command === 'Prepare')) {
       this.logCommand(command, trimmedText(text ?? NO_TEXT));
@@ -251,10 +280,16 @@ export class SessionProcess implements Process {
     const endedMs = this.#session.env.clock.monotonicMs();
     const isStatement = this.#command === 'Query' || this.#command === 'Execute';
     if (isStatement && this.connectionId !== INTERNAL_CONNECTION_ID) this.#recordStatementSummary(endedMs, error);
+    if (error !== undefined && this.connectionId !== INTERNAL_CONNECTION_ID) this.#countError(error);
     this.#command = 'Sleep';
     this.#sqlText = undefined;
     this.summary = undefined;
     this.sinceMs = endedMs;
+  }
+
+  #countError(error: SqlError): void {
+    this.#session.server.status.countError(error);
+    if (error.errno === QUERY_TIMEOUT_ERRNO) this.usage.counters.add('Max_execution_time_exceeded');
   }
 
   /** Ends one statement of a multi-statement text. `rest` stands for the next one until that has been parsed. */
@@ -265,23 +300,32 @@ export class SessionProcess implements Process {
     this.#statementStartMs = endedMs;
     this.summary = undefined;
     this.currentPart = rest;
+    this.#beginClientStatement();
   }
 
   #recordStatementSummary(endedMs: number, error: SqlError | undefined): void {
     const { server, state, planRunner } = this.#session;
     const { database, foundRows, rowCount, sqlMode, warningCount } = state;
     const text = this.currentPart ?? this.#sqlText ?? NO_TEXT;
-    const summary = this.summary ?? server.summaries.ofText(database, text, sqlMode);
-    const hasRows = rowCount < 0 && error === undefined;
-    const own = this.#activity.statementsOf(summary.event);
+    const known = this.summary;
+    const summary = known?.isEvicted === false ? known : server.summaries.ofText(database, text, sqlMode);
     const tookMs = endedMs - this.#statementStartMs;
-    const rowsAffected = Math.max(0, rowCount);
-    const rowsSent = hasRows ? foundRows : 0;
-    summary.addExecution(endedMs, tookMs, rowsAffected, rowsSent, warningCount);
-    own.add(tookMs, rowsAffected, rowsSent, warningCount);
-    summary.recordReads(own, planRunner.rowsExamined, planRunner.readsWholeTable);
-    if (error !== undefined)
-      summary.recordFailure(own, error, text.toString('utf8', 0, MAX_SHOWN_STATEMENT_CHARACTERS).trim());
+    const finished = this.history.add(summary, text, sqlMode);
+    finished.endedMs = endedMs;
+    finished.tookMs = tookMs;
+    finished.rowsAffected = Math.max(0, rowCount);
+    finished.rowsSent = rowCount < 0 && error === undefined ? foundRows : 0;
+    finished.rowsExamined = planRunner.rowsExamined;
+    finished.warnings = warningCount;
+    finished.isFullScan = planRunner.readsWholeTable;
+    finished.work = this.usage.work;
+    if (error !== undefined) {
+      const sent = text.toString('utf8', 0, MAX_SHOWN_STATEMENT_CHARACTERS).trim();
+      finished.setFailure(error, sent);
+      summary.recordFailure(error, sent, endedMs);
+    }
+    summary.addExecution(finished);
+    this.#activity.statementsOf(summary.event).add(finished);
     if (this.transaction.inTransaction) this.#saveLastSqlText(text, summary.mayLock);
     if (server.logs.watchesEnds || tookMs > state.longQueryMs) this.#logStatementEnd(tookMs, summary, error);
   }
@@ -311,7 +355,9 @@ export class SessionProcess implements Process {
       executedText: () => this.currentText?.(),
     };
     const { readsWholeTable, rowsExamined } = planRunner;
-    const metrics = { tookMs, readsWholeTable, rowsExamined, errno: error?.errno ?? 0 };
+    if (tookMs > state.longQueryMs) this.usage.counters.add('Slow_queries');
+    const lockMs = this.usage.work?.lockMs ?? 0;
+    const metrics = { tookMs, lockMs, readsWholeTable, rowsExamined, errno: error?.errno ?? 0 };
     server.logs.logStatementEnd(this.logFields, state, new StatementEnd(executed, metrics, state));
   }
 

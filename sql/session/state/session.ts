@@ -12,6 +12,7 @@ import type { SessionAccess } from '../../schema/privilege/account-access.ts';
 import type { ChangeMetadata } from '../../statement/binlog-metadata.ts';
 import type { ReplicatedStep } from '../../statement/replica-progress.ts';
 import type { ExplicitSessionLocks } from '../../statement/statement-context.ts';
+import { SessionUsage } from '../monitoring/session-usage.ts';
 import { PreparedStatements } from '../plan-cache/prepared-statements.ts';
 import { withStatementText } from './binlog-metadata.ts';
 import { GtidNext } from './gtid-next.ts';
@@ -57,6 +58,7 @@ export class Session implements RunningSession {
   access: SessionAccess;
   readonly state: SessionState;
   readonly process: SessionProcess;
+  readonly usage: SessionUsage;
   readonly transaction: TransactionControl;
   readonly xa: XaState;
   readonly gtidNext = new GtidNext();
@@ -84,6 +86,7 @@ export class Session implements RunningSession {
     this.control = control;
     this.login = login;
     this.access = login.access;
+    this.usage = new SessionUsage(server.status, server.env.clock);
     this.state = createSessionState(this);
     this.plans = new SessionPlans(this);
     this.locks = new HeldLocks(this);
@@ -162,6 +165,7 @@ export class Session implements RunningSession {
     this.prepared.clear();
     this.handlers.clear();
     this.gtidNext.reset();
+    this.usage.counters.reset();
     this.state.reset();
     // As in MySQL, the server's character sets apply from here on. Client libraries set theirs again.
     this.state.resultCollationId = undefined;

@@ -18,6 +18,7 @@ import {
 } from '../../../engine/index.ts';
 import { type FrameHost, StatementFrame } from '../../statement/frame.ts';
 import type { StatementKind } from '../../statement/statement-context.ts';
+import type { SessionUsage } from '../monitoring/session-usage.ts';
 import { nodeCodecs } from './host-codecs.ts';
 import type { ServerContext } from './server-context.ts';
 import type { SessionState } from './session-state.ts';
@@ -33,6 +34,7 @@ const WORKER_OFFLOAD_DELAY_MS = 10;
 export interface EvaluatingSession extends FrameHost {
   readonly state: SessionState;
   readonly functions: SessionFunctions;
+  readonly usage: SessionUsage;
   readonly server: Pick<ServerContext, 'memory' | 'statementMemoryBytes'>;
 }
 

@@ -30,6 +30,7 @@ import type {
   TriggeredRow,
   VectorSearchRequest,
 } from '../../statement/statement-context.ts';
+import type { SessionUsage } from '../monitoring/session-usage.ts';
 import { requireVariable } from '../variables/variable-definition.ts';
 import type { ServerContext } from './server-context.ts';
 import { type EvaluatingSession, StatementEvaluation } from './statement-evaluation.ts';
@@ -106,6 +107,10 @@ export class StatementRun extends StatementEvaluation implements StatementContex
 
   get transaction(): StatementTransaction {
     return this.#session.transaction;
+  }
+
+  get usage(): SessionUsage {
+    return this.#session.usage;
   }
 
   get ownLocks(): ExplicitSessionLocks | undefined {

@@ -30,6 +30,7 @@ export class StatementSpill implements SpillSpace {
   /** Returns the statement's current memory use. */
   readonly #heldBytes: () => number;
   readonly #limits = new Map<SpillPurpose, number>();
+  readonly #spilledPurposes = new Set<SpillPurpose>();
 
   constructor(files: TemporaryFiles, session: EvaluatingSession, heldBytes: () => number) {
     this.#files = files;
@@ -38,6 +39,15 @@ export class StatementSpill implements SpillSpace {
   }
 
   shouldSpill(use: SpillPurpose, heldBytes: number, moreBytes: number): boolean {
+    if (!this.#exceedsMemory(use, heldBytes, moreBytes)) return false;
+    if (!this.#spilledPurposes.has(use) && (use === 'sort' || use === 'table')) {
+      this.#spilledPurposes.add(use);
+      this.#session.usage.countInStatement(use === 'sort' ? 'Sort_merge_passes' : 'Created_tmp_disk_tables');
+    }
+    return true;
+  }
+
+  #exceedsMemory(use: SpillPurpose, heldBytes: number, moreBytes: number): boolean {
     const { memory, statementMemoryBytes: quotaBytes } = this.#session.server;
     const wanted = heldBytes + moreBytes;
     if (wanted > this.#limitOf(use)) return true;
@@ -61,6 +71,7 @@ export class StatementSpill implements SpillSpace {
   }
 
   create(): TemporaryFile {
+    this.#session.usage.counters.add('Created_tmp_files');
     return this.#files.create();
   }
 }

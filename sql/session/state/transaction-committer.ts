@@ -8,9 +8,11 @@ import { sqlErrors } from '../../../engine/index.ts';
 import type { Transaction } from '../../../tikv-lite/index.ts';
 import type { LockWaitOptions, ServerLocks } from '../../schema/catalog/server-locks.ts';
 import { writesPersistentTables } from '../../schema/temporary/routed-storage.ts';
+import type { StatusCounters } from '../../statement/status-counters.ts';
 
 export interface CommitSettings {
   readonly tracer?: Tracer | undefined;
+  readonly counters: StatusCounters;
   /** The server-wide locks of FLUSH TABLES WITH READ LOCK, and the session's own explicit locks. */
   readonly serverLocks: ServerLocks;
   readonly heldLocks: { readonly keepsOthersFromWriting: boolean; readonly patience: LockWaitOptions };
@@ -39,12 +41,14 @@ export class TransactionCommitter {
 
   /** Throws TransactionError. */
   commit(transaction: Transaction): ValueOrPromise<void> {
+    this.#settings.counters.add('Handler_commit');
     return this.#end(transaction, () =>
       transaction.isDirty ? this.#claimAndCommit(transaction) : transaction.commit(),
     );
   }
 
   rollback(transaction: Transaction): ValueOrPromise<void> {
+    if (transaction.isDirty) this.#settings.counters.add('Handler_rollback');
     return this.#end(transaction, () => transaction.rollback());
   }
 

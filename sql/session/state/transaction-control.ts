@@ -65,6 +65,8 @@ export interface TransactionSettings extends ModeSettings, CommitSettings {
   /** Returns the error for writes if the server is read-only and the account is not exempt. */
   serverError(): SqlError | undefined;
   lockWaitTimeoutMs(): number;
+  /** See `TransactionOptions`. */
+  readonly onLockWait: (waitedMs: number) => void;
   /** Returns the features that every process of the cluster supports. */
   features(): ActiveFeatures;
   /** The limit on the keys and values that a transaction writes. */
@@ -452,6 +454,7 @@ export class TransactionControl implements StatementTransaction {
         reads: this.#settings.reads(),
         features: this.#settings.features(),
         lockWaitTimeoutMs: this.#settings.lockWaitTimeoutMs,
+        onLockWait: this.#settings.onLockWait,
         checkInterrupted: this.#checkInterrupted,
       });
       this.#transaction = transaction;

@@ -75,7 +75,6 @@ const IGNORED: readonly IgnoredVariables[] = [
   { names: ['partial_revokes'], instead: 'a global privilege cannot be revoked for one database' },
   { names: ['init_connect'], instead: 'nothing runs when a client connects' },
   { names: ['offline_mode'], instead: 'clients can still connect' },
-  { names: ['connect_timeout'], instead: 'a client has 10 seconds to log in' },
   { names: ['require_row_format'], instead: 'all statements are allowed' },
   {
     names: [

@@ -37,6 +37,20 @@ describe('a query worker process', () => {
     assert.equal(server.sql.offload?.queries, before + 2);
   });
 
+  it('the rows that a query worker reads and sorts are counted once', async () => {
+    for (const condition of ['', "where s <> ''"]) {
+      await client.query('flush status');
+      const before = server.sql.offload?.queries ?? 0;
+      await client.query(`select s from t ${condition} order by s`);
+      assert.equal(server.sql.offload?.queries, before + 1);
+      const counts = await rowsOf(client, "show status where Variable_name in ('Handler_read_rnd_next', 'Sort_rows')");
+      assert.deepEqual(
+        counts.map(({ Value }) => Number(Value)),
+        [ROWS, ROWS],
+      );
+    }
+  });
+
   it('a query worker sends large results whole and in order', async () => {
     const rows = await rowsOf(client, 'select id, repeat(s, 20) as s from t order by id');
     assert.equal(rows.length, ROWS);

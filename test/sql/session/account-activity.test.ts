@@ -70,7 +70,7 @@ test('performance_schema shows the statement, transaction and attributes of each
   );
   const sleeping = other.query('SELECT SLEEP(100)');
   const running = `SELECT event_name AS event, sql_text AS text, timer_wait > 0 AS took
-    FROM performance_schema.events_statements_current WHERE thread_id = ${id}`;
+    FROM performance_schema.events_statements_current WHERE thread_id = ${id} AND end_event_id IS NULL`;
   let rows = await rowsOf(root, running);
   while (rows.length === 0) rows = await rowsOf(root, running);
   assert.deepEqual(rows, [{ event: 'statement/sql/select', text: 'SELECT SLEEP(100)', took: 1 }]);

@@ -185,8 +185,8 @@ test('COM_STATISTICS reports the number of statements', async () => {
   to.send(Command.STATISTICS);
   const text = await to.textAnswer();
   await to.close();
-  assert.ok(server.sql.context.status.questions > 0);
-  assert.match(text, new RegExp(`Questions: ${server.sql.context.status.questions} `));
+  assert.ok(server.sql.context.status.counters.get('Questions') > 0);
+  assert.match(text, new RegExp(`Questions: ${server.sql.context.status.counters.get('Questions')} `));
 });
 
 test('with character_set_results = binary, SHOW CREATE uses the character set of the original CREATE', async () => {

@@ -53,7 +53,10 @@ test('sys views show current sessions and statement statistics', async () => {
     [{ query: 'SELECT `a` + ? , `a` + ? , `a` ... `a` + ? FROM `t` WHERE `a` > ?', count: 1 }],
   );
   assert.deepEqual(
-    await rowsOf(root, 'SELECT query, errors, error_pct AS share FROM sys.statements_with_errors_or_warnings'),
+    await rowsOf(
+      root,
+      'SELECT query, errors, error_pct AS share FROM sys.statements_with_errors_or_warnings WHERE errors > 0',
+    ),
     [{ query: 'SELECT NONE FROM `t`', errors: 1, share: '100.0000' }],
   );
   await root.query('CREATE TABLE ids (id INT PRIMARY KEY, a INT)');

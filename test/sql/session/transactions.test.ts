@@ -7,6 +7,7 @@ import { ServerLocks } from '../../../sql/schema/catalog/server-locks.ts';
 import { TransactionControl } from '../../../sql/session/state/transaction-control.ts';
 import { transactionFailure } from '../../../sql/session/state/transaction-errors.ts';
 import type { IsolationLevel, TransactionCharacteristics } from '../../../sql/session/state/transaction-mode.ts';
+import { StatusCounters } from '../../../sql/statement/status-counters.ts';
 import { type Storage, TransactionError } from '../../../tikv-lite/index.ts';
 import { openCluster, text } from '../../tikv-lite/client/cluster.ts';
 
@@ -23,6 +24,8 @@ class Settings {
   defaults = (): TransactionCharacteristics => this.current;
   snapshot = (): undefined => undefined;
   lockWaitTimeoutMs = (): number => 0;
+  onLockWait = (): void => undefined;
+  readonly counters = new StatusCounters();
   features = () => fixedFeatures();
   readonly serverLocks = new ServerLocks(realEnv);
   readonly heldLocks = {

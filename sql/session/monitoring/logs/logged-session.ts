@@ -21,6 +21,8 @@ export interface EndedStatement {
   /** The digest text, or null if it is unknown. */
   readonly digest: string | null;
   readonly tookMs: number;
+  /** The time spent waiting for locks. It is absent in the records of earlier versions. */
+  readonly lockMs?: number;
   readonly rowsSent: number;
   readonly rowsExamined: number;
   readonly rowsAffected: number;

@@ -157,7 +157,7 @@ export class ServerLogs {
   }
 
   logRefusedLogin(session: LoggedSession, connection: AuditedConnection, message: string): void {
-    this.#status.abortedConnects++;
+    this.#status.counters.add('Aborted_connects');
     if (this.logsCommands) this.logCommand(session, 'Connect', message);
     if (this.#auditFilter.hasLogins) this.audit.logConnect(session, connection);
   }
@@ -174,7 +174,6 @@ export class ServerLogs {
 
   logStatementEnd(session: LoggedSession, limits: SlowLogThresholds, statement: StatementEnd): void {
     const isSlow = statement.course.tookMs > limits.longQueryMs;
-    if (isSlow) this.#status.slowQueries++;
     const isAudited =
       this.#auditFilter.hasStatements &&
       this.#auditFilter.auditsCommand(statement.command, statement.isGlobal) &&

@@ -89,13 +89,13 @@ function withoutBigInts(_name: string, value: unknown): unknown {
 }
 
 function formatSlowLogEntry(entry: SlowStatement): string {
-  const { at, connectionId, database, tookMs, rowsSent, rowsExamined, lastInsertId, text } = entry;
+  const { at, connectionId, database, tookMs, lockMs = 0, rowsSent, rowsExamined, lastInsertId, text } = entry;
   const startedSeconds = Math.floor((at / 1000 - tookMs) / 1000);
   const insertId = Number(lastInsertId) === 0 ? '' : `last_insert_id=${lastInsertId},`;
   return [
     `# Time: ${isoMicros(at)}`,
     `# User@Host: ${userHost(entry)}  Id: ${String(connectionId).padStart(5)}`,
-    `# Query_time: ${(tookMs / 1000).toFixed(6)}  Lock_time: 0.000000 Rows_sent: ${rowsSent}  Rows_examined: ${rowsExamined}`,
+    `# Query_time: ${(tookMs / 1000).toFixed(6)}  Lock_time: ${(lockMs / 1000).toFixed(6)} Rows_sent: ${rowsSent}  Rows_examined: ${rowsExamined}`,
     ...(database === null ? [] : [`use ${database};`]),
     `SET ${insertId}timestamp=${startedSeconds};`,
     `${text};`,

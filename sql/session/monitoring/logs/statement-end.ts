@@ -30,7 +30,7 @@ interface LastStatementState {
   readonly lastInsertId: number | bigint;
 }
 
-type StatementMetrics = Pick<EndedStatement, 'tookMs' | 'rowsExamined' | 'readsWholeTable' | 'errno'>;
+type StatementMetrics = Pick<EndedStatement, 'tookMs' | 'lockMs' | 'rowsExamined' | 'readsWholeTable' | 'errno'>;
 
 /** Truncates SQL text to the log's limit and removes secrets from it. */
 export function loggedText(text: string, state: Pick<LastStatementState, 'sqlMode'>): string {

@@ -1,0 +1,58 @@
+/** Describes the metadata locks of a session in MySQL's terms. */
+
+import type { TableLockUse } from '../../statement/usage.ts';
+import type { MetadataLockReport } from '../monitoring/process-list.ts';
+import type { Session } from './session.ts';
+
+type SessionLockReport = Omit<MetadataLockReport, 'connectionId' | 'user'>;
+
+const SERVER_LOCKS_BY_STAGE: ReadonlyMap<string, MetadataLockReport['objectType']> = new Map([
+  ['Waiting for global read lock', 'GLOBAL'],
+  ['Waiting for commit lock', 'COMMIT'],
+  ['Waiting for backup lock', 'BACKUP LOCK'],
+]);
+
+export function metadataLockReports(session: Session): MetadataLockReport[] {
+  const { connectionId, user } = session.identity;
+  return [...tableLocks(session), ...serverLocks(session), ...userLocks(session)].map((lock) => ({
+    ...lock,
+    connectionId,
+    user,
+  }));
+}
+
+function tableLocks({ server, transaction, locks, usage }: Session): SessionLockReport[] {
+  const { catalog } = server.sharedPlanner;
+  const schema = catalog.snapshot();
+  const held = transaction.open === undefined ? [] : catalog.metadataLocks.locksHeldBy(transaction.open);
+  const shared = held.map(
+    ({ id, mode }): TableLockUse => ({ tableId: id, type: mode === 'read' ? 'SHARED_READ' : 'SHARED_WRITE' }),
+  );
+  const granted = { locks: [...shared, ...locks.tableLocks], status: 'GRANTED' } as const;
+  return [granted, ...usage.trackedLocks].flatMap(({ locks: uses, status }) =>
+    uses.flatMap(({ tableId, type }): SessionLockReport[] => {
+      const table = schema.tableById(tableId);
+      if (table === undefined || status === undefined) return [];
+      return [{ objectType: 'TABLE', schema: schema.databaseOf(table)?.info.name, name: table.name, type, status }];
+    }),
+  );
+}
+
+function* serverLocks({ locks, process }: Session): Generator<SessionLockReport> {
+  if (locks.keepsOthersFromWriting) {
+    yield { objectType: 'GLOBAL', type: 'SHARED', status: 'GRANTED' };
+    yield { objectType: 'COMMIT', type: 'SHARED', status: 'GRANTED' };
+  }
+  if (locks.backupName !== undefined) yield { objectType: 'BACKUP LOCK', type: 'SHARED', status: 'GRANTED' };
+  const objectType = SERVER_LOCKS_BY_STAGE.get(process.stage());
+  if (objectType !== undefined)
+    yield { objectType, type: locks.isLockingServer ? 'SHARED' : 'INTENTION_EXCLUSIVE', status: 'PENDING' };
+}
+
+function* userLocks({ server, identity: { connectionId } }: Session): Generator<SessionLockReport> {
+  const lock = { objectType: 'USER LEVEL LOCK', type: 'EXCLUSIVE' } as const;
+  for (const name of server.userLocks.namesOf(connectionId))
+    yield { ...lock, name, status: server.clusterLocks?.isPending(name) === true ? 'PENDING' : 'GRANTED' };
+  const name = server.userLocks.awaitedBy(connectionId);
+  if (name !== undefined) yield { ...lock, name, status: 'PENDING' };
+}
