@@ -230,8 +230,18 @@ export const SOAK = [
   script('sources-cluster', 10, 'test:ecosystem sources --cluster --source mysql8'),
   script('cdc-tikv-only', 10, 'test:ecosystem cdc mysql-gtid debezium --source tikv-only'),
   script('tpcds', 15, 'test:ecosystem tpcds'),
-  ...['sources', 'apps', 'vectors', 'tikv', 'tikv-pd', 'tpch', 'flight', 'haproxy', 'alerts', 'kubernetes'].map(
-    (name) => script(name, 5, `test:ecosystem ${name}`),
-  ),
+  ...[
+    'sources',
+    'apps',
+    'vectors',
+    'tikv',
+    'tikv-pd',
+    'tpch',
+    'flight',
+    'haproxy',
+    'alerts',
+    'monitoring',
+    'kubernetes',
+  ].map((name) => script(name, 5, `test:ecosystem ${name}`)),
   ...tikvSuites(false),
 ];

@@ -16,6 +16,7 @@
  * - `tpch`, `tpcds`: the results of analytical queries compared with DuckDB
  * - `haproxy`: gateways behind a load balancer
  * - `alerts`: the alert rules in Prometheus
+ * - `monitoring`: mysqld_exporter's counters, compared with MySQL
  * - `kubernetes`: the manifests
  *
  * The suites need the clients' toolchains and the network to download them, and report what is missing.
@@ -36,6 +37,7 @@ import { runFlight } from './flight/run-flight.ts';
 import { runHaproxy } from './haproxy/run-haproxy.ts';
 import { runKubernetes } from './kubernetes/run-kubernetes.ts';
 import { runMigrate } from './migrate/run-migrate.ts';
+import { runMonitoring } from './monitoring/run-monitoring.ts';
 import { runOrm } from './orm/run-orm.ts';
 import { runReplica } from './replica/run-replica.ts';
 import { runS3 } from './s3/run-s3.ts';
@@ -112,6 +114,7 @@ const others: Readonly<Record<string, (args: readonly string[]) => Promise<numbe
   tpch: runTpch,
   haproxy: runHaproxy,
   alerts: runAlerts,
+  monitoring: runMonitoring,
   kubernetes: runKubernetes,
 };
 const known = [...Object.keys(suites), ...Object.keys(others)];
