@@ -1,8 +1,20 @@
 /** Describes the metadata locks of a session in MySQL's terms. */
 
 import type { TableLockUse } from '../../statement/usage.ts';
-import type { MetadataLockReport } from '../monitoring/process-list.ts';
-import type { Session } from './session.ts';
+import type { MetadataLockReport, Process } from '../monitoring/process-list.ts';
+import type { ServerContext } from './server-context.ts';
+
+/** The parts of a session that hold locks or wait for them. */
+interface LockingSession {
+  readonly server: ServerContext;
+  readonly process: Process;
+  readonly locks: {
+    readonly tableLocks: readonly TableLockUse[];
+    readonly keepsOthersFromWriting: boolean;
+    readonly backupName: string | undefined;
+    readonly isLockingServer: boolean;
+  };
+}
 
 type SessionLockReport = Omit<MetadataLockReport, 'connectionId' | 'user'>;
 
@@ -12,8 +24,8 @@ const SERVER_LOCKS_BY_STAGE: ReadonlyMap<string, MetadataLockReport['objectType'
   ['Waiting for backup lock', 'BACKUP LOCK'],
 ]);
 
-export function metadataLockReports(session: Session): MetadataLockReport[] {
-  const { connectionId, user } = session.identity;
+export function metadataLockReports(session: LockingSession): MetadataLockReport[] {
+  const { connectionId, user } = session.process;
   return [...tableLocks(session), ...serverLocks(session), ...userLocks(session)].map((lock) => ({
     ...lock,
     connectionId,
@@ -21,7 +33,7 @@ export function metadataLockReports(session: Session): MetadataLockReport[] {
   }));
 }
 
-function tableLocks({ server, transaction, locks, usage }: Session): SessionLockReport[] {
+function tableLocks({ server, locks, process: { transaction, usage } }: LockingSession): SessionLockReport[] {
   const { catalog } = server.sharedPlanner;
   const schema = catalog.snapshot();
   const held = transaction.open === undefined ? [] : catalog.metadataLocks.locksHeldBy(transaction.open);
@@ -38,7 +50,7 @@ function tableLocks({ server, transaction, locks, usage }: Session): SessionLock
   );
 }
 
-function* serverLocks({ locks, process }: Session): Generator<SessionLockReport> {
+function* serverLocks({ locks, process }: LockingSession): Generator<SessionLockReport> {
   if (locks.keepsOthersFromWriting) {
     yield { objectType: 'GLOBAL', type: 'SHARED', status: 'GRANTED' };
     yield { objectType: 'COMMIT', type: 'SHARED', status: 'GRANTED' };
@@ -49,7 +61,7 @@ function* serverLocks({ locks, process }: Session): Generator<SessionLockReport>
     yield { objectType, type: locks.isLockingServer ? 'SHARED' : 'INTENTION_EXCLUSIVE', status: 'PENDING' };
 }
 
-function* userLocks({ server, identity: { connectionId } }: Session): Generator<SessionLockReport> {
+function* userLocks({ server, process: { connectionId } }: LockingSession): Generator<SessionLockReport> {
   const lock = { objectType: 'USER LEVEL LOCK', type: 'EXCLUSIVE' } as const;
   for (const name of server.userLocks.namesOf(connectionId))
     yield { ...lock, name, status: server.clusterLocks?.isPending(name) === true ? 'PENDING' : 'GRANTED' };
