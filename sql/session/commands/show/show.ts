@@ -108,6 +108,14 @@ interface ShowQuery {
   readonly firstColumn: string;
 }
 
+/**
+ * mysqldump finds no tables in `mysql`, because they would replace the accounts of the server that loads the dump. The
+ * database itself must stay listed: without it, `--all-databases` dumps nothing and still succeeds.
+ */
+function dumpsSystemDatabase({ identity, state }: Session, database: string | undefined): boolean {
+  return identity.attributes.get('program_name') === 'mysqldump' && (database ?? state.database) === 'mysql';
+}
+
 function queryOf(session: Session, what: ShowTarget, filter: ShowFilter | undefined): ShowQuery | undefined {
   switch (what.kind) {
     case 'databases': {
@@ -117,8 +125,11 @@ function queryOf(session: Session, what: ShowTarget, filter: ShowFilter | undefi
         text: `SELECT SCHEMA_NAME AS ${quoteIdentifier(title)} FROM information_schema.SCHEMATA`,
       };
     }
-    case 'tables':
-      return tablesQuery(session, what, filter);
+    case 'tables': {
+      const query = tablesQuery(session, what, filter);
+      const isHidden = filter === undefined && dumpsSystemDatabase(session, what.database?.name);
+      return isHidden ? { ...query, text: `${query.text} LIMIT 0` } : query;
+    }
     case 'columns':
       return columnsQuery(session, what.table, what.full);
     case 'index':
