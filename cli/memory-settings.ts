@@ -96,11 +96,11 @@ export function memorySettings(command: ServerCommand, config: Config, machine: 
       { budgetMb, plannedMb: plan.plannedMb },
       'the configured memory sizes do not fit into limits.memory-budget-mb; the process may exceed its budget',
     );
-  // Node limits the heap to half of a container. A configured budget gets the same last defense against what no
-  // tracker counts.
-  const halfBytes = Math.max(plan.parts.heap, budgetMb / 2) * MEGABYTE + YOUNG_GENERATION_BYTES;
-  const isConfigured = config.limits['memory-budget-mb'] > 0;
-  const heapLimitBytes = isConfigured ? Math.min(machine.heapLimitBytes, halfBytes) : machine.heapLimitBytes;
+  // Node limits the heap to half of a container, but does not know a configured budget or the limit of a parent control
+  // group. Those get the same last defense against what no tracker counts.
+  const limitMb = config.limits['memory-budget-mb'] || machine.memoryBytes / MEGABYTE;
+  const halfBytes = Math.floor(Math.max(plan.parts.heap, limitMb / 2) * MEGABYTE) + YOUNG_GENERATION_BYTES;
+  const heapLimitBytes = Math.min(machine.heapLimitBytes, halfBytes);
   const memory = new MemoryBudget({ ...machine, heapLimitBytes }, plan, { isWholeProcess: true });
   return { config: withPlannedMemorySizes(config, memory), memory };
 }

@@ -11,6 +11,25 @@ process.env['UV_THREADPOOL_SIZE'] ??= '48';
 // Callers report gRPC errors, so the library's own logging is turned off.
 process.env['GRPC_VERBOSITY'] ??= 'NONE';
 
+/**
+ * The memory budget allows for a young generation of 48 MiB, as in Node 20 and 22. Later versions take up to four times
+ * that, and a running process cannot change it. A server therefore replaces itself with one that has the flag.
+ */
+function limitYoungGeneration(): void {
+  const { argv, env, execArgv, execPath, versions } = process;
+  const { execve } = process as { execve?: (file: string, args: string[], variables: typeof env) => void };
+  const isServer = /^(start|playground|pd|store|sql|binlog|columnar)$/.test(argv[2] ?? '');
+  const isNewNode = Number.parseInt(versions.node, 10) > 22 && !('bun' in versions || 'deno' in versions);
+  // The call would close an IPC channel or a debugger's connection, and the permission model may forbid it.
+  const flags = `${env['NODE_OPTIONS'] ?? ''} ${execArgv.join(' ')}`;
+  const isPossible =
+    process.platform !== 'win32' && process.send === undefined && !/--inspect|--permission/.test(flags);
+  if (isServer && isNewNode && isPossible && require.main === module && !/semi[-_]space/.test(flags))
+    execve?.(execPath, [execPath, ...execArgv, '--max-semi-space-size=16', ...argv.slice(1)], env);
+}
+
+limitYoungGeneration();
+
 // The build bundles cli/main.ts into this file.
 const { runCommand } = require('../program/main.js') as { runCommand(): Promise<void> };
 runCommand().catch((error: unknown) => {

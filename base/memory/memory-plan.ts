@@ -69,6 +69,8 @@ export interface MemoryPlan {
   readonly columnarHeapMb: number;
 }
 
+type ShareRequests = Readonly<Record<keyof MemoryParts, ShareRequest>>;
+
 const ZERO_SHARE_REQUEST: ShareRequest = { weight: 0, min: 0 };
 
 /** The range cache has an object in the heap for each page, so it is limited to this multiple of the heap. */
@@ -76,6 +78,8 @@ const MAX_CACHE_TO_HEAP_RATIO = 4;
 /** The storage engine and LevelDB each have an active memtable, and one that is being written out. */
 const MEMTABLE_COUNT = 4;
 const MAX_RECENT_CHANGES_MB = 32;
+/** About what the queues and the freed buffers of a store take under a sustained load of wide rows. */
+const BUSY_STORE_RESERVE_MB = 400;
 
 /** What a child process needs in addition to the old generation of its heap. */
 const CHILD_OVERHEAD_MB = 24;
@@ -95,7 +99,7 @@ function shareRequestsOf(
   { hasSql, store, hasHelpers, hasColumnar }: MemoryNeeds,
   { heapMb = 0, rangeCacheMb = 0, blockCacheMb = 0, childHeapMb = 0, columnarDataMb = 0 }: MemoryOverrides,
   heapLimitMb: number,
-): Readonly<Record<keyof MemoryParts, ShareRequest>> {
+): ShareRequests {
   const onDisk = (claim: ShareRequest): ShareRequest => (store === 'disk' ? claim : ZERO_SHARE_REQUEST);
   const child = (claim: ShareRequest): ShareRequest =>
     fixedSizeOrShare(childHeapMb, claim, childHeapMb + CHILD_OVERHEAD_MB);
@@ -121,6 +125,13 @@ function shareRequestsOf(
   };
 }
 
+/** Gives the reserve a quarter of what the minimums leave of the budget, until it is enough for a busy store. */
+function withStoreReserve(requests: ShareRequests, budgetMb: number): ShareRequests {
+  const spareMb = Object.values(requests).reduce((left, { min }) => left - min, budgetMb);
+  const min = Math.min(BUSY_STORE_RESERVE_MB, requests.reserve.min + Math.max(0, Math.floor(spareMb / 4)));
+  return { ...requests, reserve: { ...requests.reserve, min } };
+}
+
 /** Each further helper gets an eighth of the helpers' memory, and the first one the rest. */
 function planQueryWorkerMemory(partMb: number, configuredHeapMb: number): QueryWorkerMemoryPlan {
   if (configuredHeapMb > 0) {
@@ -143,7 +154,8 @@ export function planMemory(
   needs: MemoryNeeds,
   overrides: MemoryOverrides = {},
 ): MemoryPlan {
-  const claims = shareRequestsOf(needs, overrides, heapLimitMb);
+  const requests = shareRequestsOf(needs, overrides, heapLimitMb);
+  const claims = needs.store === 'disk' ? withStoreReserve(requests, budgetMb) : requests;
   const sizes = apportion(budgetMb, Object.values(claims));
   const entries = Object.keys(claims).map((name, at) => [name, sizes[at]]);
   const parts = Object.fromEntries(entries) as Record<keyof MemoryParts, number>;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { cpuQuota } from '../../base/env/real/cpu-quota.ts';
+import { cpuQuota, memoryLimitBytes } from '../../base/env/real/control-groups.ts';
 import {
   apportion,
   type Host,
@@ -34,6 +34,13 @@ test('a memory budget of 512 MiB or more is fully divided among the components, 
     assert.ok(helpers.heapMb >= helpers.extraHeapMb);
     assert.ok(helpers.heapMb + helpers.extraCount * helpers.extraHeapMb < parts.helpers);
   }
+});
+
+test('the reserve of a store grows to 400 MiB before the other parts get their full shares', () => {
+  assert.deepEqual(
+    [512, 1024, 2048].map((budgetMb) => planMemory(limits(budgetMb), SERVER).parts.reserve),
+    [96, 224, 400],
+  );
 });
 
 test('with a memory budget of 50 GiB, the caches get over 20 GB, regardless of the JavaScript heap limit', () => {
@@ -94,6 +101,17 @@ test('the CPU quota is the lowest of the control group and its ancestors', () =>
   });
   assert.equal(quotaOf(version1('50000\n')), 1);
   assert.equal(quotaOf(version1('-1\n')), Number.POSITIVE_INFINITY);
+});
+
+test('the memory limit is the lowest of the control group and its ancestors', () => {
+  const limitOf = (group: string, files: Readonly<Record<string, string>>): number =>
+    memoryLimitBytes((path) =>
+      path === '/proc/self/cgroup' ? group : (files[path.replace('/sys/fs/cgroup/', '')] ?? ''),
+    );
+  assert.equal(limitOf('0::/a\n', { 'a/memory.max': 'max\n' }), Number.POSITIVE_INFINITY);
+  assert.equal(limitOf('0::/a/b\n', { 'a/memory.max': '1000\n', 'a/b/memory.max': '2000\n' }), 1000);
+  assert.equal(limitOf('0::/a/b\n', { 'a/memory.high': '500\n', 'a/b/memory.max': '2000\n' }), 500);
+  assert.equal(limitOf('4:memory:/a/b\n0::/\n', { 'memory/a/memory.limit_in_bytes': '700\n' }), 700);
 });
 
 test('write buffers shrink from 32 MiB to a minimum of 8 MiB as the memory budget falls below 2 GiB', () => {

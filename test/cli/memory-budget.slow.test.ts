@@ -8,7 +8,6 @@ const BUDGET_BYTES = 512 * 2 ** 20;
 test('a server with its child processes stays within a budget of 512 MiB on a larger machine', async (t) => {
   const server = await startServer({
     extraArguments: ['--memory-budget-mb', '512'],
-    nodeArguments: ['--max-semi-space-size=16'],
   });
   t.after(() => server.stop());
   const [worker, observer] = await Promise.all(

@@ -8,14 +8,17 @@ import { runInNewContext } from 'node:vm';
 import { reportIfBug, tryOr } from '../../bugs.ts';
 import type { CpuTimes, Host } from '../env.ts';
 import { YOUNG_GENERATION_BYTES } from '../heap-headroom.ts';
-import { cpuQuota } from './cpu-quota.ts';
+import { cpuQuota, memoryLimitBytes } from './control-groups.ts';
 import { openFilesLimit } from './open-files.ts';
 import { runtime } from './runtime.ts';
 
-/** Without a container limit, `constrainedMemory` returns 0 or a huge number. */
+/** Without a container limit, `constrainedMemory` returns 0 or a huge number. It ignores the limits of parent groups. */
 function memoryBytes(): number {
-  const constrained = process.constrainedMemory();
-  return constrained > 0 ? Math.min(constrained, totalmem()) : totalmem();
+  return Math.min(
+    process.constrainedMemory() || Number.POSITIVE_INFINITY,
+    memoryLimitBytes(readLinuxSystemFile),
+    totalmem(),
+  );
 }
 
 /**

@@ -35,6 +35,7 @@ const MAX_STDERR_TAIL = 4096;
 const AUTO_THREAD_POOL_FLAG = '--v8-pool-size=0';
 /** V8 sizes the young generation by the machine's memory, so for a smaller heap it must be reduced too. */
 const SMALL_HEAP_MEGABYTES = 512;
+const MAX_SEMI_SPACE_MEGABYTES = 16;
 
 /** Larger messages may not fit into the socket's buffer, and the stream costs little in comparison. */
 const MAX_DIRECT_BYTES = 16_384;
@@ -59,7 +60,8 @@ function start(
   ...[script, heapMegabytes, ...scriptArguments]: Parameters<Processes['start']>
 ): ChildProcess {
   const flags = [`--max-old-space-size=${heapMegabytes}`, AUTO_THREAD_POOL_FLAG];
-  if (heapMegabytes < SMALL_HEAP_MEGABYTES) flags.push(`--max-semi-space-size=${Math.ceil(heapMegabytes / 64)}`);
+  const semiSpaceMb = heapMegabytes < SMALL_HEAP_MEGABYTES ? Math.ceil(heapMegabytes / 64) : MAX_SEMI_SPACE_MEGABYTES;
+  flags.push(`--max-semi-space-size=${semiSpaceMb}`);
   const child = spawn(process.execPath, [...flags, script, ...scriptArguments], {
     // Node's sockets need 'overlapped' on Windows. On other systems it means 'pipe'.
     stdio: ['ignore', 'ignore', 'pipe', 'overlapped', 'overlapped'],
