@@ -14,6 +14,7 @@ import {
   type Sample,
 } from '../../dashboard/index.ts';
 import type { RegionFault } from '../../pd/index.ts';
+import { type EngineCounters, engineSample, readEngineCounters } from './engine-sample.ts';
 import type { MetricName } from './metric-definitions.ts';
 
 /** A rate over a shorter time is mostly noise. */
@@ -23,6 +24,7 @@ const MIN_INTERVAL_MS = 1000;
 interface Counters extends Pick<Sample, 'queries' | 'errors' | 'elections' | 'foreignRequests'> {
   readonly monotonicMs: number;
   readonly cpuMs: number;
+  readonly engine?: EngineCounters;
 }
 
 function rounded(value: number): number {
@@ -120,6 +122,7 @@ export class MetricHistory {
       cpuMs: cpuMs(),
       queries: typeof latency === 'object' && 'counts' in latency ? [...latency.counts] : undefined,
       errors: typeof errors === 'object' && 'size' in errors ? sum(errors.values()) : undefined,
+      engine: await readEngineCounters(this.#metrics),
       elections: gaugeValue(await this.#read('shoal_raft_elections')),
       foreignRequests: gaugeValue(await this.#read('shoal_foreign_cluster_requests')),
     };
@@ -149,6 +152,7 @@ export class MetricHistory {
       errors: increase(from.errors, to.errors),
       elections: increase(from.elections, to.elections),
       foreignRequests: increase(from.foreignRequests, to.foreignRequests),
+      engine: engineSample(from.engine, to.engine, intervalMs),
       ...gauges,
     };
   }

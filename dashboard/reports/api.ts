@@ -87,6 +87,11 @@ export type GraphName =
   | 'lag'
   | 'elections'
   | 'sync'
+  | 'levels'
+  | 'debt'
+  | 'stalls'
+  | 'reads'
+  | 'hits'
   | 'replicas';
 
 export interface History {

@@ -23,6 +23,7 @@ export const SAMPLED_GAUGES = {
   isPdDiskFull: 'shoal_pd_disk_full',
   isPdDiskSlow: 'shoal_pd_disk_slow',
   regionsWithoutMajority: 'shoal_pd_regions_without_majority',
+  compactionDebt: 'shoal_engine_compaction_debt',
   syncSeconds: 'shoal_raft_log_sync_seconds',
 } as const;
 
@@ -46,6 +47,17 @@ export interface Sample extends Readonly<Partial<Record<GaugeName, number>>> {
   readonly errors?: number | undefined;
   readonly elections?: number | undefined;
   readonly foreignRequests?: number | undefined;
+  readonly engine?: EngineSample | undefined;
+}
+
+/** The activity of a storage engine. A ratio is absent if nothing was counted. */
+export interface EngineSample {
+  readonly levelBytes: readonly number[];
+  /** The share of the interval during which writes were throttled or stalled. */
+  readonly delayedShare: number;
+  readonly readSeconds?: number | undefined;
+  readonly rangeHitShare?: number | undefined;
+  readonly blockHitShare?: number | undefined;
 }
 
 export interface MetricReport {

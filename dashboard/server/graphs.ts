@@ -3,7 +3,7 @@
 import { sum } from '../../base/index.ts';
 import { QueryStatistics } from '../../sql/index.ts';
 import type { History, Load, Series } from '../reports/api.ts';
-import { type GaugeName, SAMPLE_INTERVAL_MS, type Sample } from '../reports/samples.ts';
+import { type EngineSample, type GaugeName, SAMPLE_INTERVAL_MS, type Sample } from '../reports/samples.ts';
 
 /** The newest point is shown only when every member has had this long to record it. */
 const NEWEST_SAMPLE_DELAY_MS = 1500;
@@ -68,6 +68,17 @@ function series<Point>(name: string, points: readonly Point[], figure: ValueAcce
   return plain.some((value) => value !== null) ? [{ name, values: plain }] : [];
 }
 
+/** Returns the total size of each level over all stores, down to the deepest level that has had data. */
+function levelSeries(byTime: readonly (readonly Sample[])[]): readonly Series[] {
+  const points = byTime.map((samples) => samples.flatMap(({ engine }) => engine ?? []));
+  const deepest = points.flat().reduce((most, { levelBytes }) => Math.max(most, levelBytes.findLastIndex(Boolean)), 0);
+  return Array.from({ length: deepest + 1 }, (_, level) =>
+    series(`level ${level}`, points, (engines) =>
+      engines.length === 0 ? null : sum(engines.map(({ levelBytes }) => levelBytes[level] ?? 0)),
+    ),
+  ).flat();
+}
+
 export function historyOf(members: readonly NamedSamples[], nowMs: number, spanMs: number): History {
   const endMs = Math.floor((nowMs - NEWEST_SAMPLE_DELAY_MS) / SAMPLE_INTERVAL_MS) * SAMPLE_INTERVAL_MS;
   const points = spanMs / SAMPLE_INTERVAL_MS;
@@ -85,6 +96,8 @@ export function historyOf(members: readonly NamedSamples[], nowMs: number, spanM
     const values = byTime.map((samples) => samples.flatMap((sample) => sample[field] ?? []));
     return series(name, values, (some) => (some.length === 0 ? null : Math.max(...some)));
   };
+  const perEngine = (field: Exclude<keyof EngineSample, 'levelBytes'>, suffix = ''): readonly Series[] =>
+    lines.flatMap(({ name, samples }) => series(name + suffix, samples, (sample) => sample?.engine?.[field]));
   const queriesPerGateway = lines.flatMap(({ name, samples }) =>
     series(name, samples, (sample) => sample?.queries && loadOf([sample]).queriesPerSecond),
   );
@@ -113,6 +126,11 @@ export function historyOf(members: readonly NamedSamples[], nowMs: number, spanM
       ],
       elections: perMember('elections'),
       sync: perMember('syncSeconds'),
+      levels: levelSeries(byTime),
+      debt: perMember('compactionDebt'),
+      stalls: perEngine('delayedShare'),
+      reads: perEngine('readSeconds'),
+      hits: [...perEngine('rangeHitShare', ' rows'), ...perEngine('blockHitShare', ' blocks')],
       replicas: [
         ...highest('no quorum', 'regionsWithoutMajority'),
         ...highest('replica down', 'regionsWithDownReplica'),

@@ -127,6 +127,14 @@ groups:
           summary: The disk of {{ $labels.instance }} is nearly full, or will be full within a day
           remedy: Free some space, add a store, or purge binary logs. A store with a full disk refuses writes.
 
+      - alert: ShoalOpenFilesNearLimit
+        expr: shoal_process_open_fds > 0.9 * shoal_process_max_fds
+        for: 5m
+        labels: { severity: ticket }
+        annotations:
+          summary: The process {{ $labels.instance }} uses over 90% of its file descriptors
+          remedy: Raise the hard limit on open files (docs/sizing.md), or close idle connections.
+
       - alert: ShoalStoreSlow
         expr: shoal_store_slow_score > 80
         for: 2m

@@ -20,10 +20,15 @@ const GRAPHS: readonly (readonly [name: GraphName, title: string, unit: string, 
   ['replicas', 'Replica health', 'regions with a fault', compactNumber],
   ['elections', 'Elections', 'won in ten seconds', compactNumber],
   ['sync', 'Sync latency', 'median of the Raft log', seconds],
+  ['levels', 'Data files', 'size of each level', bytes],
+  ['debt', 'Compaction debt', 'writes nearly stop at 100%', percent],
+  ['stalls', 'Write stalls', 'time throttled or stalled', percent],
+  ['reads', 'Read latency', 'mean of the data files', seconds],
+  ['hits', 'Cache hits', 'share of lookups', percent],
 ];
 const CLUSTER_GRAPHS: readonly GraphName[] = ['replicas', 'elections'];
 /** The graphs of what only Shoal's stores and PD members report. */
-const STORE_GRAPHS: readonly GraphName[] = [...CLUSTER_GRAPHS, 'sync'];
+const STORE_GRAPHS: readonly GraphName[] = [...CLUSTER_GRAPHS, 'sync', 'levels', 'debt', 'stalls', 'reads', 'hits'];
 
 function Tiles({ status: { load, members, nodes } }: { readonly status: Status }) {
   const up = members.filter((member) => member.state === 'Up').length;

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { encodeInt64, type IndexId, type Key, keyOf, Metrics, sum, type TableId } from '../../../base/index.ts';
-import { exportMetric } from '../../../cli/status/metric-definitions.ts';
+import { exportMetric, exportMetrics } from '../../../cli/status/metric-definitions.ts';
 import { MetricHistory } from '../../../cli/status/metric-history.ts';
 import { HISTORY_RETENTION_MS, type Sample } from '../../../dashboard/index.ts';
 import { HeatHistory } from '../../../dashboard/reports/heat-history.ts';
@@ -37,6 +37,31 @@ test('one hour of metrics is recorded even if the dashboard is not open', async 
   assert.equal(sum(samples.flatMap((sample) => sample.queries ?? [])), 60);
   assert.deepEqual([samples[0]?.sourceLagSeconds, samples[0]?.connections], [7, undefined]);
   assert.equal((await history.report(samples.at(-3)?.atMs ?? 0)).samples.length, 2);
+});
+
+test('the graphs of the storage engine show the ratios of each interval', async () => {
+  const world = new SimulatedWorld(1);
+  const [metrics, history] = [new Metrics(), new MetricHistory(world.machine('server'))];
+  let reads = 100;
+  exportMetrics(metrics, {
+    shoal_engine_level_bytes: () => new Map(Object.entries([0, 5, 0])),
+    shoal_engine_write_delay_seconds: () => new Map([['throttled', reads / 5]]),
+    shoal_engine_reads: () => reads,
+    shoal_engine_read_seconds: () => 9 + reads / 500,
+    shoal_engine_cache_hits: () => new Map([['block', 3 * reads + 1000]]),
+    shoal_engine_cache_misses: () => new Map([['block', reads]]),
+  });
+  history.start(metrics);
+  await world.run(25_000);
+  reads += 10;
+  await world.run(10_000);
+  const { samples } = await history.report(0);
+  history.close();
+  const { graphs } = historyOf([{ name: 's', samples, hasData: true }], samples.at(-1)!.atMs + 5000, 10_000);
+  assert.deepEqual(
+    [graphs.levels, graphs.stalls, graphs.reads, graphs.hits].flat().map(({ name, values }) => `${name}: ${values}`),
+    ['level 0: 0', 'level 1: 5', 's: 0.2', 's: 0.002', 's blocks: 0.75'],
+  );
 });
 
 function gatewaySample(atMs: number, bucket: number, count: number, intervalMs = 10_000): Sample {

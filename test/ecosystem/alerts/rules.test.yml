@@ -28,6 +28,8 @@ tests:
       # It is full in a day.
       - { series: 'shoal_disk_free_bytes{instance="a"}', values: '400000000000-100000000x800' }
       - { series: 'shoal_disk_free_bytes{instance="b"}', values: '1000000000x800' }
+      - { series: 'shoal_process_open_fds{instance="a"}', values: '1000x800' }
+      - { series: 'shoal_process_max_fds{instance="a"}', values: '1024x800' }
       - { series: 'shoal_store_slow_score{instance="a"}', values: '100x800' }
       - { series: 'shoal_binlog_delay_seconds{instance="a"}', values: '61x800' }
       - { series: 'shoal_binlog_reader_delay_seconds{instance="a"}', values: '301x800' }
@@ -73,6 +75,7 @@ tests:
           - { labels: '{alertname="ShoalStoreUnreachable"}', value: 1 }
           - { labels: '{alertname="ShoalRegionWithoutMajority"}', value: 1 }
           - { labels: '{alertname="ShoalDiskNearlyFull"}', value: 2 }
+          - { labels: '{alertname="ShoalOpenFilesNearLimit"}', value: 1 }
           - { labels: '{alertname="ShoalStoreSlow"}', value: 1 }
           - { labels: '{alertname="ShoalBinlogBehind"}', value: 1 }
           - { labels: '{alertname="ShoalBinlogHistoryLost"}', value: 1 }
