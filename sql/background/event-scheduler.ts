@@ -233,7 +233,6 @@ export class EventScheduler {
           schema.putProgram(owner.info, { ...event, event: { ...event.event, status: 'DISABLED' } });
         } else {
           schema.dropProgram(owner.info, event);
-          schema.transaction.delete(eventLastDueKey(id));
           // A replica does not run the event, so it would never drop it.
           const text = `DROP EVENT IF EXISTS ${quoteQualified(database, name)}`;
           if (this.#server.globals.number('log_bin') === 1)

@@ -76,20 +76,17 @@ export async function loadThroughShadowTable(
       identity: stableTableId(table),
       filledFrom: table.id,
     };
-    try {
-      await writeAndStoreVectorFormats(
-        context,
-        [{ database, table }],
-        () => catalog,
-        () =>
-          catalog.hiddenTables.fill(full, async (publish) => {
-            await inheritIdCounter(catalog, table, full);
-            await fillHiddenTable(load, database, full, fill);
-            await swapInShadowTable(load, database, table, full, publish);
-          }),
-      );
-    } finally {
-    }
+    await writeAndStoreVectorFormats(
+      context,
+      [{ database, table }],
+      () => catalog,
+      () =>
+        catalog.hiddenTables.fill(full, async (publish) => {
+          await inheritIdCounter(catalog, table, full);
+          await fillHiddenTable(load, database, full, fill);
+          await swapInShadowTable(load, database, table, full, publish);
+        }),
+    );
     return true;
   });
 }
