@@ -51,7 +51,7 @@ export interface SafePointTimes {
 }
 
 /** client-go also polls every 10 s. The longest call takes a minute. */
-const SAFE_POINT_TIMES: SafePointTimes = { pollMs: 10_000, leaseMs: 60_000, graceMs: 125_000 };
+export const SAFE_POINT_TIMES: SafePointTimes = { pollMs: 10_000, leaseMs: 60_000, graceMs: 125_000 };
 
 /**
  * Returns immediately; the first request locates the regions. The caller remains responsible for closing `pd` and
