@@ -9,7 +9,9 @@ const root = join(import.meta.dirname, '..', '..', '..');
 const read = (path: string): string => readFileSync(join(root, path), 'utf8');
 
 test('the page on errors lists exactly the numbers from 8000 to 9999 that the source defines', () => {
-  const source = readdirSync(join(root, 'engine/errors')).map((name) => read(`engine/errors/${name}`));
+  const source = readdirSync(join(root, 'engine/errors'))
+    .filter((name) => name.endsWith('.ts'))
+    .map((name) => read(`engine/errors/${name}`));
   const defined = new Set(source.join('\n').match(/(?<=\(\s*)[89]\d{3}(?=,)/g));
   assert.deepEqual(read('docs/errors.md').match(/(?<=^\| )\d+/gm), [...defined].sort());
 });
