@@ -15,6 +15,7 @@ export {
   writeBinary,
   writeUtf8,
 } from './codec/bytes.ts';
+export { validityProblem } from './codec/certificates.ts';
 export { keyFromHex, keyToHex } from './codec/hex-key.ts';
 export {
   commonPrefixLength,
@@ -100,6 +101,7 @@ export { realOutsideFiles } from './env/real/real-outside-files.ts';
 export { backgroundProcesses, connectToParent, realProcesses } from './env/real/real-processes.ts';
 export { parentThreadLink, realThreads, startThread } from './env/real/real-threads.ts';
 export { runtime } from './env/real/runtime.ts';
+export { detectTls, takeListeners } from './env/real/tls-detection.ts';
 export { acceptTlsByRelay } from './env/real/tls-relay.ts';
 export { listenOnSocket } from './env/real/unix-socket.ts';
 export { wallClock } from './env/real/wall-clock.ts';

@@ -14,6 +14,7 @@ const TLS_FLAGS: Flags = {
   '--ca <file>': 'security.ca-path',
   '--cert <file>': 'security.cert-path',
   '--key <file>': 'security.key-path',
+  '--tls-mode <mode>': 'security.tls-mode',
 };
 const SQL_FLAGS: Flags = {
   '--data-dir <dir>': 'server.data-dir',

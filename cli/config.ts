@@ -322,6 +322,10 @@ const security = z
     ),
     'cert-path': mutualTlsKey(path.default(''), 'The certificate (PEM) of this process for mutual TLS.'),
     'key-path': mutualTlsKey(path.default(''), 'The private key (PEM) of this process for mutual TLS.'),
+    'tls-mode': mutualTlsKey(
+      z.enum(['allow', 'prefer', 'require']).default('require'),
+      'The stage of turning mutual TLS on in a running cluster: allow, prefer or require. Only `require` [refuses plain connections](security.md#turning-it-on-in-a-running-cluster).',
+    ),
     'cert-allowed-cn': key(
       z.preprocess(parseList, z.array(z.string().min(1))).default([]),
       ['start', 'pd', 'store', 'binlog', 'columnar'],
@@ -330,6 +334,9 @@ const security = z
   })
   .refine((it) => new Set([it['ca-path'], it['cert-path'], it['key-path']].map((file) => file === '')).size === 1, {
     message: 'ca-path, cert-path and key-path must be set together',
+  })
+  .refine((it) => it['tls-mode'] === 'require' || it['ca-path'] !== '', {
+    message: 'tls-mode requires ca-path, cert-path and key-path',
   })
   .refine((it) => it['cert-allowed-cn'].length === 0 || it['ca-path'] !== '', {
     message: 'cert-allowed-cn requires ca-path, cert-path and key-path',

@@ -1,14 +1,20 @@
 /** Opens the Arrow Flight SQL endpoint according to the configuration. */
 
 import type { Address, ResourceStack } from '../base/index.ts';
+import type { RpcCertificate } from '../base/rpc/index.ts';
 import type { MySqlServer, SqlLayer, TlsCredentials } from '../sql/index.ts';
 import { isLoopback } from './certificates/exposure.ts';
+import type { ServerCertificate } from './certificates/server-certificate.ts';
 import type { ProcessContext } from './run-role.ts';
 
 export interface FlightFrontEnd {
   readonly sql: SqlLayer;
   readonly server: MySqlServer;
-  certificate(): Promise<TlsCredentials>;
+  readonly certificate: ServerCertificate;
+}
+
+function toRpcCertificate({ certificate, key }: TlsCredentials): RpcCertificate {
+  return { cert: Buffer.from(certificate), key: Buffer.from(key) };
 }
 
 /** Returns the address of the endpoint, or undefined if it is disabled. */
@@ -20,14 +26,15 @@ export async function openFlight(
   if (flight.mode === 'off') return undefined;
   const { host, port, tls } = flight;
   const isEncrypted = tls === 'on' || (tls === 'auto' && !isLoopback(host));
-  const pair = isEncrypted ? await certificate() : undefined;
   const { openFlightServer } = await import('../sql/protocol/flight/index.ts');
   const options = {
     sessions: sql.sessions,
     version: sql.context.version,
     newConnectionId: () => server.newConnectionId(),
     address: { host, port },
-    certificate: pair && { cert: Buffer.from(pair.certificate), key: Buffer.from(pair.key) },
+    certificate: isEncrypted ? toRpcCertificate(await certificate.current()) : undefined,
+    onRenewal: (listener: (renewed: RpcCertificate) => void) =>
+      certificate.onChange((next) => listener(toRpcCertificate(next))),
   };
   return openFlightServer(env, options, opened);
 }

@@ -35,6 +35,8 @@ import {
   type SqlOptions,
 } from '../sql/index.ts';
 import type { ChangeFeed, ClusterView, Storage } from '../tikv-lite/index.ts';
+import { startReloading } from './certificates/reloading.ts';
+import { ServerCertificate } from './certificates/server-certificate.ts';
 import { watchClock } from './clock-watch.ts';
 import type { Config } from './config.ts';
 import { connectionLimit } from './connection-limit.ts';
@@ -50,7 +52,7 @@ import { MetricHistory } from './status/metric-history.ts';
 import { type Certificates, registerProcessMetrics } from './status/process-metrics.ts';
 import { registerSqlMetrics } from './status/sql-metrics.ts';
 import { type StatusSource, startStatusServer } from './status/status-server.ts';
-import { loadPasswordKey, loadServerCertificate } from './tls-files.ts';
+import { loadPasswordKey } from './tls-files.ts';
 
 /** The health check reads this key, which is at the start of the schema metadata. */
 const CATALOG_KEY = keyOf('m');
@@ -135,7 +137,7 @@ async function openConfiguredSqlLayer(
   parts: ProcessContext,
   maxConnections: number,
   options: SqlFrontEndOptions,
-  history: MetricHistory,
+  { history, certificate }: { readonly history: MetricHistory; readonly certificate: ServerCertificate },
 ): Promise<SqlLayer> {
   const { env, config, log, memory: memoryBudget } = parts;
   const { storage, isShared, cluster, binlog, garbage, members = singleServerMembers } = options;
@@ -202,6 +204,7 @@ async function openConfiguredSqlLayer(
       max_allowed_packet: Math.min(MAX_ALLOWED_PACKET, Math.floor(shares.valueBytes / 1024) * 1024),
     },
     temporaryFiles,
+    reloadCertificate: () => certificate.reload(),
     outsideFiles: realOutsideFiles,
     memory,
     memoryBudget,
@@ -235,11 +238,12 @@ export async function openSqlFrontEnd(
   const { server: settings } = config;
   const maxConnections = connectionLimit(env.host, settings['max-connections'], log);
   const history = opened.add(new MetricHistory(env));
-  const sql = opened.add(await openConfiguredSqlLayer(parts, maxConnections, options, history));
-  if (settings.init !== '') await runInitScript(sql, settings.init, log);
   const keys = options.certificateDisk ?? env.disk;
   const { keyDirectory = settings['data-dir'] } = options;
-  const certificate = await loadServerCertificate(keys, env.clock, keyDirectory);
+  const certificate = await ServerCertificate.open(keys, env.clock, keyDirectory);
+  const sql = opened.add(await openConfiguredSqlLayer(parts, maxConnections, options, { history, certificate }));
+  if (settings.init !== '') await runInitScript(sql, settings.init, log);
+  opened.add(startReloading(env.timers, log, () => certificate.reload()));
   const server = new MySqlServer(env, sql.sessions, {
     host: settings.host,
     port: settings['sql-port'],
@@ -248,7 +252,7 @@ export async function openSqlFrontEnd(
     maxConnections: descriptorBudget(env.host).connections,
     connectTimeoutMs: CONNECT_TIMEOUT_MS,
     proxyProtocol: proxyProtocolOf(config),
-    tls: certificate,
+    tls: () => certificate.current(),
     passwordKey: () => loadPasswordKey(keys, keyDirectory),
     onInternalError: (error, connectionId) => log.error({ err: error, connectionId }, 'a command failed unexpectedly'),
   });
@@ -261,7 +265,7 @@ export async function openSqlFrontEnd(
   else metrics.include(earlyStatus.processMetrics);
   registerSqlMetrics(metrics, sql, server);
   registerProcessMetrics(metrics, parts, settings['data-dir'], {
-    clients: async () => (await certificate()).certificate,
+    clients: async () => (await certificate.current()).certificate,
     ...options.clusterCertificates,
   });
   const { clockHistory } = sql.context;
@@ -281,6 +285,7 @@ export async function openSqlFrontEnd(
     },
     isPreferred: options.isPreferred ?? (() => options.isShared !== true),
     outageCause: () => options.storage.outageCause?.(),
+    secureContext: () => server.secureContext(),
     dashboard: async () => {
       const { Dashboard } = await import('../dashboard/server/index.ts');
       return Dashboard.open({ env, sql, server, address: sqlAddress });
@@ -307,7 +312,7 @@ export async function openSqlFrontEnd(
     greeting: serverGreeting(sqlAddress, status.address),
     settle: async () => {
       await status.settle();
-      await certificate();
+      await certificate.current();
     },
     close: async () => {
       isStopping = true;

@@ -36,6 +36,28 @@ function isPasswordKey(key: string): boolean {
   return tryOr(false, () => createPrivateKey(key).asymmetricKeyType === 'rsa');
 }
 
+type CertificateFiles = Readonly<Record<keyof TlsCredentials, string | undefined>>;
+
+export async function readCertificateFiles(disk: Disk, directory: string): Promise<CertificateFiles> {
+  const [key, certificate] = await Promise.all(
+    [KEY_FILE, CERTIFICATE_FILE].map((name) => readText(disk, join(directory, name))),
+  );
+  return { key, certificate, authority: await readCaCertificate(disk, join(directory, AUTHORITY_FILE)) };
+}
+
+export function requireMatchingPair(
+  { key, certificate, authority }: CertificateFiles,
+  directory: string,
+): TlsCredentials {
+  const [keyPath, certificatePath] = [join(directory, KEY_FILE), join(directory, CERTIFICATE_FILE)];
+  if (key === undefined) throw new ConfigError(`${keyPath} does not exist`);
+  if (certificate === undefined) throw new ConfigError(`${certificatePath} does not exist`);
+  if (keyMatchesCertificate(key, certificate)) return { key, certificate, authority };
+  throw new ConfigError(
+    `${keyPath} and ${certificatePath} are damaged or do not match; remove both to generate new ones at the next start`,
+  );
+}
+
 /**
  * Returns a function that yields the key and certificate in `directory`. If there are none, they are generated on first
  * use, which takes about 100 ms. Rejects with ConfigError if they are invalid.
@@ -45,24 +67,19 @@ export async function loadServerCertificate(
   clock: Clock,
   directory: string,
 ): Promise<() => Promise<TlsCredentials>> {
-  const keyPath = join(directory, KEY_FILE);
-  const certificatePath = join(directory, CERTIFICATE_FILE);
-  const [key, certificate] = await Promise.all([readText(disk, keyPath), readText(disk, certificatePath)]);
-  const authority = await readCaCertificate(disk, join(directory, AUTHORITY_FILE));
-  if (key !== undefined && certificate !== undefined) {
-    if (keyMatchesCertificate(key, certificate)) return async () => ({ key, certificate, authority });
-    throw new ConfigError(
-      `${keyPath} and ${certificatePath} are damaged or do not match; remove both to generate new ones at the next start`,
-    );
+  const files = await readCertificateFiles(disk, directory);
+  if (files.key !== undefined && files.certificate !== undefined) {
+    const credentials = requireMatchingPair(files, directory);
+    return async () => credentials;
   }
   let making: Promise<TlsCredentials> | undefined;
   /** The key is written first, so that a crash cannot leave a certificate without its key. */
   const make = async (): Promise<TlsCredentials> => {
     try {
       const made = await makeServerCertificate(clock.nowMs());
-      await disk.replaceFile(keyPath, Buffer.from(made.key));
-      await disk.replaceFile(certificatePath, Buffer.from(made.certificate));
-      return { ...made, authority };
+      await disk.replaceFile(join(directory, KEY_FILE), Buffer.from(made.key));
+      await disk.replaceFile(join(directory, CERTIFICATE_FILE), Buffer.from(made.certificate));
+      return { ...made, authority: files.authority };
     } catch (error) {
       making = undefined;
       throw error;

@@ -7,9 +7,10 @@ import { X509Certificate } from 'node:crypto';
 import { isIP, type Socket } from 'node:net';
 import tls from 'node:tls';
 import { CallCredentials, ChannelCredentials } from '@grpc/grpc-js';
+import { validityProblem } from '../codec/certificates.ts';
 import type { Clock } from '../env/env.ts';
 import { RpcError, rpcErrorOf } from './rpc-error.ts';
-import { type RpcCertificates, type RpcSecurity, validityProblem, verificationProblem } from './security.ts';
+import { type RpcCertificates, type RpcSecurity, verificationProblem } from './security.ts';
 
 type Connector = ReturnType<ChannelCredentials['_createSecureConnector']>;
 
@@ -60,7 +61,7 @@ export class ClientSecurity extends ChannelCredentials {
 
   constructor(security: RpcSecurity | undefined, address: string, clock: Clock) {
     super();
-    this.#security = security;
+    this.#security = security?.outgoing;
     this.#address = address;
     this.#clock = clock;
   }

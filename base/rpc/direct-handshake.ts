@@ -7,6 +7,7 @@
 import { connect, type Server, type Socket } from 'node:net';
 import { reportIfBug } from '../bugs.ts';
 import type { Address, Timers } from '../env/env.ts';
+import { readFromSocket, takeListeners } from '../env/real/tls-detection.ts';
 import type { ClientSecurity } from './client-security.ts';
 import { DirectStream, frameOf, HEADER_BYTES, KEEPALIVE_FRAME, OPEN_FRAME } from './direct-stream.ts';
 import { HealthDefinition } from './generated/health.ts';
@@ -21,20 +22,6 @@ export const DirectStreamsDefinition = {
 } as const;
 
 const MAX_PATH_BYTES = 256;
-
-/** Returns the next bytes, or undefined if the socket closes first. The rest stays in the socket. */
-function readBytes(socket: Socket, length: number): Promise<Buffer | undefined> {
-  return new Promise((resolve) => {
-    const poll = (): void => {
-      const bytes = socket.read(length) as Buffer | null;
-      if (bytes === null && !socket.destroyed && !socket.readableEnded) return;
-      socket.off('readable', poll).off('end', poll).off('close', poll);
-      resolve(bytes?.length === length ? bytes : undefined);
-    };
-    socket.on('readable', poll).on('end', poll).on('close', poll);
-    if (socket.destroyed) poll();
-  });
-}
 
 /** Returns undefined unless the address has the form host:port. */
 export function tcpEndpointOf(address: string): Address | undefined {
@@ -55,7 +42,7 @@ export async function openDirectStream(
   const timeout = timers.after(HANDSHAKE_TIMEOUT_MS, () => plain.destroy());
   const socket = await security.secureSocket(plain).catch(reportIfBug);
   socket?.write(frameOf(OPEN_FRAME, Buffer.from(path)));
-  const answer = socket && (await readBytes(socket, HEADER_BYTES));
+  const answer = socket && (await readFromSocket(socket, HEADER_BYTES));
   timeout.cancel();
   if (answer?.equals(frameOf(KEEPALIVE_FRAME)) === true) return socket;
   plain.destroy();
@@ -92,10 +79,10 @@ export class DirectStreamAcceptor {
 
   /** Intercepts the connections that `event` delivers, and passes those of gRPC on to its present listeners. */
   intercept(server: Server, event: 'connection' | 'secureConnection'): void {
-    const listeners = server.listeners(event);
-    server.removeAllListeners(event).on(event, (socket: Socket) => {
+    const acceptGrpc = takeListeners(server, event);
+    server.on(event, (socket: Socket) => {
       void this.#isGrpc(socket).then((isGrpc) => {
-        if (isGrpc) for (const listener of listeners) listener.call(server, socket);
+        if (isGrpc) acceptGrpc(socket);
       });
     });
   }
@@ -109,10 +96,10 @@ export class DirectStreamAcceptor {
     this.#sockets.add(socket);
     socket.on('error', () => undefined).once('close', () => this.#sockets.delete(socket));
     const timeout = this.#timers.after(HANDSHAKE_TIMEOUT_MS, () => socket.destroy());
-    const header = await readBytes(socket, HEADER_BYTES);
+    const header = await readFromSocket(socket, HEADER_BYTES);
     const isGrpc = header !== undefined && header[0] !== OPEN_FRAME;
     const length = isGrpc ? 0 : (header?.readUInt32BE(1) ?? 0);
-    const path = length > 0 && length <= MAX_PATH_BYTES ? await readBytes(socket, length) : undefined;
+    const path = length > 0 && length <= MAX_PATH_BYTES ? await readFromSocket(socket, length) : undefined;
     timeout.cancel();
     const handler = path && this.#handlers.get(path.toString());
     if (isGrpc) {

@@ -55,6 +55,7 @@ export class GrpcServer {
   readonly #logger: Logger | undefined;
   readonly #server: Server;
   readonly #directStreamAcceptor: DirectStreamAcceptor | undefined;
+  readonly #serversWithoutClientCertificates: Http2SecureServer[] = [];
   readonly #services = new Set<string>();
   readonly #closeListeners: (() => void)[] = [];
 
@@ -85,9 +86,21 @@ export class GrpcServer {
     this.#directStreamAcceptor = timers && new DirectStreamAcceptor(timers);
     if (this.#directStreamAcceptor !== undefined) this.#offerDirectStreams(this.#directStreamAcceptor);
     // This comes last, so that its listener runs first.
-    const security = this.#security;
-    if (security instanceof RpcSecurity)
-      onHttp2Server(this.#server, (server) => admitClients(server as Http2SecureServer, security));
+    if (this.#security !== undefined)
+      onHttp2Server(this.#server, (server) => this.#addTlsServer(server as Http2SecureServer));
+  }
+
+  #addTlsServer(server: Http2SecureServer): void {
+    if (this.#security instanceof RpcSecurity) {
+      const closeConnections = admitClients(server, this.#security);
+      if (closeConnections !== undefined) this.onClose(closeConnections);
+    } else this.#serversWithoutClientCertificates.push(server);
+  }
+
+  /** Applies to new connections of a listening server that does not use mutual TLS. */
+  replaceCertificate({ cert, key }: RpcCertificate): void {
+    for (const server of this.#serversWithoutClientCertificates)
+      server.setSecureContext({ cert: Buffer.from(cert), key: Buffer.from(key) });
   }
 
   #offerDirectStreams(acceptor: DirectStreamAcceptor): void {

@@ -23,10 +23,10 @@ export interface HttpRequest {
  * the node does not serve the path or does not speak HTTP/1.1, and otherwise 'unavailable'.
  */
 export function httpGet({ address, path, headers = {}, security, timers, timeoutMs }: HttpRequest): Promise<string> {
-  const url = `${security === undefined ? 'http' : 'https'}://${address}${path}`;
+  const url = `${security?.outgoing === undefined ? 'http' : 'https'}://${address}${path}`;
   const pems = Object.entries(security?.certificates ?? {}).map(([name, pem]) => [name, Buffer.from(pem)]);
   return new Promise((resolve, reject) => {
-    const request = (security === undefined ? http : https).get(url, {
+    const request = (security?.outgoing === undefined ? http : https).get(url, {
       ...Object.fromEntries(pems),
       headers,
       agent: false,

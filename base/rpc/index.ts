@@ -41,7 +41,6 @@ export {
   type RpcCertificates,
   RpcSecurity,
   type TlsFailure,
-  validityProblem,
 } from './security.ts';
 export type {
   CallOptions,

@@ -1,7 +1,5 @@
 /** Transport security between the nodes of a cluster: the certificates for mutual TLS, and the causes of its failures. */
 
-import { X509Certificate } from 'node:crypto';
-
 /** The certificate and private key, in PEM, of a server whose clients authenticate with a password. */
 export interface RpcCertificate {
   readonly cert: Uint8Array;
@@ -20,7 +18,15 @@ export interface TlsFailure {
   readonly cause: string;
 }
 
+/**
+ * The stages of turning TLS on in a running cluster, as in MongoDB. Below `require`, servers also accept plain connections.
+ * With `allow`, clients still open only those.
+ */
+export type TlsMode = 'allow' | 'prefer' | 'require';
+
 export interface RpcSecurityOptions {
+  /** The default is `require`. */
+  readonly mode?: TlsMode;
   /** The common names that a client's certificate may have. If there are none, the CA's signature is enough. */
   readonly allowedNames?: readonly string[];
   /** Called for each connection that fails because of TLS. */
@@ -36,6 +42,15 @@ export class RpcSecurity {
   constructor(certificates: RpcCertificates, options: RpcSecurityOptions = {}) {
     this.#certificates = certificates;
     this.#options = options;
+  }
+
+  get isRequired(): boolean {
+    return (this.#options.mode ?? 'require') === 'require';
+  }
+
+  /** The settings for outgoing connections, or undefined if they are plain. */
+  get outgoing(): RpcSecurity | undefined {
+    return this.#options.mode === 'allow' ? undefined : this;
   }
 
   get certificates(): RpcCertificates {
@@ -62,13 +77,6 @@ export class RpcSecurity {
   reportTlsFailure(failure: TlsFailure): void {
     this.#options.onFailure?.(failure);
   }
-}
-
-/** Returns a phrase such as "expired on …" if the certificate is outside its validity period. */
-export function validityProblem(pem: Uint8Array, nowMs: number): string | undefined {
-  const { validFrom, validTo } = new X509Certificate(pem);
-  if (nowMs > Date.parse(validTo)) return `expired on ${validTo}`;
-  return nowMs < Date.parse(validFrom) ? `is not valid before ${validFrom}` : undefined;
 }
 
 const UNTRUSTED = /SELF_SIGNED|UNABLE_TO_(GET_ISSUER|VERIFY_LEAF)|CERT_SIGNATURE_FAILURE|CERT_UNTRUSTED/;

@@ -3,6 +3,7 @@
 import type { Http2SecureServer } from 'node:http2';
 import type { TLSSocket } from 'node:tls';
 import { ServerCredentials } from '@grpc/grpc-js';
+import { detectTls, takeListeners } from '../env/real/tls-detection.ts';
 import { type RpcCertificate, RpcSecurity, verificationProblem } from './security.ts';
 
 /** With mutual TLS, the HTTP/2 server must also be passed to `admitClients`. */
@@ -29,15 +30,16 @@ function clientRejectionReason(socket: TLSSocket, security: RpcSecurity): string
 
 /**
  * Lets only clients with an acceptable certificate reach HTTP/2, and keeps the server's certificates up to date. This
- * replaces Node's own check, which closes the socket before the client's address and certificate can be read.
+ * replaces Node's own check, which closes the socket before the client's address and certificate can be read. Unless TLS is
+ * required, plain connections are admitted too. Returns a function that closes those.
  */
-export function admitClients(server: Http2SecureServer, security: RpcSecurity): void {
+export function admitClients(server: Http2SecureServer, security: RpcSecurity): (() => void) | undefined {
   const refuse = (socket: TLSSocket, cause: string): void =>
     security.reportTlsFailure({ direction: 'incoming', peer: socket.remoteAddress ?? 'unknown', cause });
-  const listeners = server.listeners('secureConnection');
-  server.removeAllListeners('secureConnection').on('secureConnection', (socket: TLSSocket) => {
+  const admit = takeListeners(server, 'secureConnection');
+  server.on('secureConnection', (socket: TLSSocket) => {
     const cause = clientRejectionReason(socket, security);
-    if (cause === undefined) for (const listener of listeners) listener.call(server, socket);
+    if (cause === undefined) admit(socket);
     else {
       refuse(socket, cause);
       socket.destroy();
@@ -56,4 +58,7 @@ export function admitClients(server: Http2SecureServer, security: RpcSecurity): 
     server.setSecureContext({ ca: Buffer.from(ca), cert: Buffer.from(cert), key: Buffer.from(key) });
   });
   server.once('close', stopWatching);
+  return security.isRequired
+    ? undefined
+    : detectTls(server, { tls: takeListeners(server, 'connection'), plain: admit });
 }

@@ -7,17 +7,17 @@ import {
   type Env,
   type Logger,
   messageOf,
-  PeriodicTask,
   type ResourceStack,
   tryOr,
+  validityProblem,
 } from '../../base/index.ts';
-import { type RpcCertificates, RpcSecurity, type TlsFailure, validityProblem } from '../../base/rpc/index.ts';
+import { type RpcCertificates, RpcSecurity, type TlsFailure } from '../../base/rpc/index.ts';
 import type { Config } from '../config.ts';
+import { startReloading } from './reloading.ts';
 
 type Settings = Config['security'];
 type PathKey = 'ca-path' | 'cert-path' | 'key-path';
 
-const RELOAD_INTERVAL_MS = 5000;
 /** Peers reconnect several times per second, so the same failure is logged only once in this period. */
 const FAILURE_LOG_PERIOD_MS = 60_000;
 const MAX_FAILURES_PER_PERIOD = 100;
@@ -58,7 +58,11 @@ export async function readSecurity(
 ): Promise<RpcSecurity | undefined> {
   if (settings['ca-path'] === '') return undefined;
   const allowedNames = settings['cert-allowed-cn'];
-  return new RpcSecurity(await readCertificates(env, settings), { allowedNames, onFailure });
+  return new RpcSecurity(await readCertificates(env, settings), {
+    mode: settings['tls-mode'],
+    allowedNames,
+    onFailure,
+  });
 }
 
 function failureLogger({ clock }: Env, log: Logger): (failure: TlsFailure) => void {
@@ -86,24 +90,13 @@ export async function openSecurity(
 ): Promise<RpcSecurity | undefined> {
   const security = await readSecurity(env, config, failureLogger(env, log));
   if (security === undefined) return undefined;
-  let lastProblem = '';
-  const reloads = new PeriodicTask({
-    timers: env.timers,
-    intervalMs: RELOAD_INTERVAL_MS,
-    round: async () => {
-      const found = await readCertificates(env, config.security);
-      lastProblem = '';
-      const parts = ['ca', 'cert', 'key'] as const;
-      if (parts.every((part) => Buffer.compare(found[part], security.certificates[part]) === 0)) return;
-      security.replace(found);
-      log.info({ validTo: new X509Certificate(found.cert).validTo }, 'reloaded the TLS certificates');
-    },
-    failed: (error) => {
-      if (messageOf(error) === lastProblem) return;
-      lastProblem = messageOf(error);
-      log.warn(`failed to reload the TLS certificates (${lastProblem}); the previous ones stay in use`);
-    },
-  });
-  opened.add(reloads).start();
+  const reload = async (): Promise<Uint8Array | undefined> => {
+    const found = await readCertificates(env, config.security);
+    const parts = ['ca', 'cert', 'key'] as const;
+    if (parts.every((part) => Buffer.compare(found[part], security.certificates[part]) === 0)) return undefined;
+    security.replace(found);
+    return found.cert;
+  };
+  opened.add(startReloading(env.timers, log, reload));
   return security;
 }

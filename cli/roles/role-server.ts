@@ -65,7 +65,7 @@ export class RoleServer {
     this.#settings = settings;
     this.#address = parseAddress(settings.addr);
     const hosts = [this.#address.host];
-    this.tlsStatus = checkExposure({ hasTls: security !== undefined, verb: 'listens on', hosts }, logger);
+    this.tlsStatus = checkExposure({ security, verb: 'listens on', hosts }, logger);
     this.#guard = new IdentityGuard({
       own: () => ({ clusterId: this.cluster?.clusterId, storeId: this.store?.storeId }),
       isRequired: (path) => INTERNAL_METHODS.has(path) && this.store?.store.features.has('cluster-id-headers') === true,

@@ -163,7 +163,7 @@ export async function openRole(parts: ProcessContext, opened: ResourceStack): Pr
   const security = await openSecurity(env, config, log, opened);
   const endpoints = pdEndpoints(config);
   const hosts = endpoints.map((address) => parseAddress(address).host);
-  const tlsStatus = checkExposure({ hasTls: security !== undefined, verb: 'connects to', hosts }, log);
+  const tlsStatus = checkExposure({ security, verb: 'connects to', hosts }, log);
   const links = { clock: env.clock, timers: env.timers, random: env.random, security, logger: log };
   const starting = { role: 'SQL server', obstacle: async () => WAITING_FOR_CLUSTER, status: () => ({ ...tlsStatus }) };
   const earlyStatus = await openEarlyStatus(config, starting, opened);

@@ -1,13 +1,14 @@
 /**
  * The HTTP server of the status port. It serves `/metrics` for Prometheus, `/status` as JSON, `/health` for load
  * balancers, `/live` for liveness probes and, on SQL servers, the dashboard. The routes are loaded lazily to keep
- * startup fast.
+ * startup fast. A SQL server also accepts HTTPS on the same port.
  */
 
 import { once } from 'node:events';
-import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
-import type { AddressInfo } from 'node:net';
-import { type Address, type Metrics, reportIfBug } from '../../base/index.ts';
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
+import type { AddressInfo, Socket } from 'node:net';
+import { type SecureContext, TLSSocket } from 'node:tls';
+import { type Address, detectTls, type Metrics, reportIfBug, runtime, takeListeners } from '../../base/index.ts';
 import type { Dashboard } from '../../dashboard/server/index.ts';
 
 export interface StatusSource {
@@ -24,6 +25,8 @@ export interface StatusSource {
   readonly isPreferred?: (() => boolean) | undefined;
   /** Returns what the process is waiting for, to explain a health check that has timed out. */
   readonly outageCause?: (() => string | undefined) | undefined;
+  /** Returns the context for an HTTPS connection. Without one, the connection is closed. */
+  readonly secureContext?: () => Promise<SecureContext | undefined>;
   /** Loads the dashboard. Without one, `/` is a small page about this process. */
   readonly dashboard?: (() => Promise<Dashboard>) | undefined;
 }
@@ -46,6 +49,17 @@ export interface StatusServer {
   close(): Promise<void>;
 }
 
+/** Returns a function that closes all connections. */
+function acceptHttps(server: Server, source: () => StatusSource): () => void {
+  const accept = takeListeners(server, 'connection');
+  const startTls = async (socket: Socket): Promise<void> => {
+    const secureContext = await source().secureContext?.().catch(reportIfBug);
+    if (secureContext === undefined || socket.destroyed) socket.destroy();
+    else accept(new TLSSocket(socket, { secureContext, isServer: true }));
+  };
+  return detectTls(server, { plain: accept, tls: (socket) => void startTls(socket) });
+}
+
 /** Rejects if the port is in use. */
 export async function startStatusServer({ host, port }: Address, first: StatusSource): Promise<StatusServer> {
   let source = first;
@@ -60,10 +74,13 @@ export async function startStatusServer({ host, port }: Address, first: StatusSo
       .then(({ handle }) => handle(request, response))
       .catch((error: unknown) => response.destroy(error instanceof Error ? error : undefined));
   });
+  // The HTTP servers of other runtimes do not expose their sockets.
+  const closeSockets = runtime === 'node' ? acceptHttps(server, () => source) : undefined;
   const close = async (): Promise<void> => {
     await new Promise((done) => {
       server.close(done);
       server.closeAllConnections();
+      closeSockets?.();
     });
     // A failure to load the routes has been reported already.
     await (await loaded?.catch(reportIfBug))?.close();

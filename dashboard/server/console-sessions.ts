@@ -132,10 +132,10 @@ export class ConsoleSessions {
     });
   }
 
-  /** Returns undefined if the login has ended, belongs to another address, or its password is no longer valid. */
-  async find(id: string, host: string): Promise<ConsoleSession | undefined> {
+  /** Returns undefined if the login has ended, belongs to another address or protocol, or its password is no longer valid. */
+  async find(id: string, host: string, tls: boolean): Promise<ConsoleSession | undefined> {
     const session = this.#sessionsByLogin.get(id);
-    if (session?.admission.host !== host) return undefined;
+    if (session?.admission.host !== host || (session.admission.tls ?? false) !== tls) return undefined;
     if (!(await areCredentialsStillValid(this.#options.sql.sessions, session.admission))) await this.logOut(id);
     session.touch();
     return this.#sessionsByLogin.get(id);
@@ -168,7 +168,7 @@ export class ConsoleSessions {
     }
   }
 
-  #open({ user, host }: Client, disconnect: () => void): Promise<ClientSession> {
+  #open({ user, host, tls = false }: Client, disconnect: () => void): Promise<ClientSession> {
     const { sql, server } = this.#options;
     const identity = {
       user,
@@ -181,7 +181,7 @@ export class ConsoleSessions {
       throw sqlErrors.notAllowedCommand();
     };
     return sql.sessions.open(
-      { ...identity, attributes: CLIENT_ATTRIBUTES, tls: false, capabilities: 0 },
+      { ...identity, attributes: CLIENT_ATTRIBUTES, tls, capabilities: 0 },
       { disconnect, tlsDetails: () => undefined, requestLocalFile },
     );
   }

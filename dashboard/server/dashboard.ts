@@ -29,7 +29,7 @@ import { ClusterMonitor } from './cluster-monitor.ts';
 import { type ConsoleOptions, type ConsoleSession, ConsoleSessions, errorText } from './console-sessions.ts';
 import { TtlCachedResult } from './shared-result.ts';
 import { jobs, largestTables, loadActivityView, replication, slowQueries, statements } from './sql-views.ts';
-import { addressOf, type Client, type Visitor, VisitorAuthenticator } from './visitors.ts';
+import { addressOf, type Client, isEncrypted, type Visitor, VisitorAuthenticator } from './visitors.ts';
 
 export interface DashboardOptions extends ConsoleOptions {
   /** The address of the MySQL port. */
@@ -239,7 +239,11 @@ export class Dashboard {
   }
 
   async #consoleSessionOf(context: Context): Promise<ConsoleSession> {
-    const session = await this.#consoles.find(context.req.header(SESSION_HEADER) ?? '', addressOf(context));
+    const session = await this.#consoles.find(
+      context.req.header(SESSION_HEADER) ?? '',
+      addressOf(context),
+      isEncrypted(context),
+    );
     if (session === undefined) throw loginRequired();
     return session;
   }

@@ -8,6 +8,8 @@
  */
 
 import { createHash, timingSafeEqual } from 'node:crypto';
+import { TLSSocket } from 'node:tls';
+import type { HttpBindings } from '@hono/node-server';
 import { getConnInfo } from '@hono/node-server/conninfo';
 import type { Context } from 'hono';
 import { HTTPException } from 'hono/http-exception';
@@ -30,7 +32,7 @@ const ACCOUNT_REFRESH_TIMEOUT_MS = 2000;
 export const CLIENT_ATTRIBUTES: ReadonlyMap<string, string> = new Map([['_client_name', 'Shoal dashboard']]);
 
 /** A user name and the client's address, which together select an account. */
-export type Client = Pick<VerifiedCredentials, 'user' | 'host'>;
+export type Client = Pick<VerifiedCredentials, 'user' | 'host' | 'tls'>;
 
 export interface Visitor extends Client {
   /** False for a local browser that is treated as root. */
@@ -44,6 +46,11 @@ interface Credentials {
 
 export function addressOf(context: Context): string {
   return (getConnInfo(context).remote.address ?? '').replace(/^::ffff:/, '');
+}
+
+/** The URL and the headers come from the client, so only the socket can tell. */
+export function isEncrypted(context: Context): boolean {
+  return (context.env as HttpBindings).incoming.socket instanceof TLSSocket;
 }
 
 /** Returns whether the request has a loopback Host header and did not pass through a proxy. */
@@ -82,18 +89,20 @@ export class VisitorAuthenticator {
 
   /** Throws HTTPException 401 or 403, and 503 for a POST while the accounts cannot be read. */
   async authenticate(context: Context): Promise<Visitor> {
-    if (this.#sessions.requiresSecureTransport) {
-      const message = 'The dashboard is not encrypted, so it is off while require_secure_transport is ON.';
+    const tls = isEncrypted(context);
+    if (this.#sessions.requiresSecureTransport && !tls) {
+      const message =
+        'The dashboard needs HTTPS while require_secure_transport is ON. Use https:// with the same port.';
       throw new HTTPException(403, { message });
     }
     await this.#refreshAccounts(context);
     const host = addressOf(context);
     if (isUnproxiedLoopback(context) && this.#allowsPasswordlessRoot(host))
-      return { user: ROOT, host, isLoggedIn: false };
+      return { user: ROOT, host, tls, isLoggedIn: false };
     const given = basicCredentials(context);
     const isAdmitted = given !== undefined && (await this.#verifyPassword(context, given));
     if (isAdmitted && this.#sessions.loaded.hasGlobalPrivilege(given.user, host, 'PROCESS')) {
-      return { user: given.user, host, isLoggedIn: true };
+      return { user: given.user, host, tls, isLoggedIn: true };
     }
     const headers = { 'WWW-Authenticate': 'Basic realm="Shoal", charset="UTF-8"' };
     throw new HTTPException(401, {
@@ -125,10 +134,11 @@ export class VisitorAuthenticator {
       });
     }
     const host = addressOf(context);
+    const tls = isEncrypted(context);
     try {
-      return await checkPlainPassword(this.#sessions.loaded, { user, password, host });
+      return await checkPlainPassword(this.#sessions.loaded, { user, password, host, tls });
     } catch (error) {
-      const login = { user, host, connectionId: 0, database: undefined, tls: false, attributes: CLIENT_ATTRIBUTES };
+      const login = { user, host, connectionId: 0, database: undefined, tls, attributes: CLIENT_ATTRIBUTES };
       if (error instanceof SqlError) this.#sessions.refused(login, error);
       throw error;
     }
@@ -144,7 +154,7 @@ export class VisitorAuthenticator {
 
   async #verifyPassword(context: Context, given: Credentials): Promise<boolean> {
     const key = createHash('sha256')
-      .update(JSON.stringify([this.token, addressOf(context), given]))
+      .update(JSON.stringify([this.token, addressOf(context), isEncrypted(context), given]))
       .digest('hex');
     const known = this.#verifiedLogins.get(key);
     if (known !== undefined && (await areCredentialsStillValid(this.#sessions.loaded, known))) return true;

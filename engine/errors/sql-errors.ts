@@ -580,6 +580,8 @@ export const sqlErrors = {
     generalError(3064, `Incorrect type for argument ${argument} in function ${functionName}.`),
   tooManyNestedPaths: (count: number, table: string) =>
     error(3670, '42000', `More than supported ${count} NESTED PATHs were found in JSON_TABLE '${table}'`),
+  daSslLibraryError: (cause: string) =>
+    generalError(3888, `Failed to set up SSL because of the following SSL library error: ${cause}`),
   secureTransportRequired: () =>
     generalError(3159, 'Connections using insecure transport are prohibited while --require_secure_transport=ON.'),
   capacityExceeded: (bytes: number, what: string, consequence: string) =>

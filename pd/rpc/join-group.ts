@@ -39,7 +39,7 @@ export async function addMember(
   { name, address, clock, security }: ConnectionOptions & Pick<JoinOptions, 'name' | 'address'>,
   maxMembers?: number,
 ): Promise<Member | undefined> {
-  const peerURLs = [`${security === undefined ? 'http' : 'https'}://${address}`];
+  const peerURLs = [`${security?.outgoing === undefined ? 'http' : 'https'}://${address}`];
   const { member } = await callOnce({ address: endpoint, clock, security }, etcdserverpb.ClusterDefinition, (cluster) =>
     cluster.memberAdd({ peerURLs, isLearner: true, name, maxMembers }, { timeoutMs: TIMEOUT_MS }),
   );

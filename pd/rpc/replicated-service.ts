@@ -41,7 +41,7 @@ const RETRY_MS = 100;
  * Registers the services. Call this before the server listens. Closing the result closes the connection to the leader.
  */
 export function addReplicatedService(server: GrpcServer, member: ReplicatedPd, options: RpcContext): { close(): void } {
-  const isSecure = options.security !== undefined;
+  const isSecure = options.security?.outgoing !== undefined;
   const group = membershipOf(member);
   const leading = new LeaderForwardingService(server, member, options);
   server.add(pdpb.PDDefinition, { ...leading.handlers, ...memberHandlers(group, isSecure) });
@@ -131,7 +131,7 @@ function addMemberChanges(
   options: RpcContext,
 ): void {
   const group = membershipOf(pd);
-  const isSecure = options.security !== undefined;
+  const isSecure = options.security?.outgoing !== undefined;
   server.add(etcdserverpb.ClusterDefinition, {
     ...listHandlers(group, isSecure),
     memberAdd: (request) =>

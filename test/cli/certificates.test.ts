@@ -101,7 +101,10 @@ test('the warning about missing TLS is logged only for non-loopback hosts', () =
   const lines: string[] = [];
   const log = createLogger({ level: 'warn', destination: { write: (line) => void lines.push(line) } });
   const warningsOf = (hasTls: boolean, host: string): string =>
-    checkExposure({ hasTls, verb: 'listens on', hosts: [host] }, log).warnings.join();
+    checkExposure(
+      { security: hasTls ? { isRequired: true } : undefined, verb: 'listens on', hosts: [host] },
+      log,
+    ).warnings.join();
   assert.deepEqual(
     [warningsOf(true, '0.0.0.0'), warningsOf(false, '127.0.0.1'), warningsOf(false, '::1')],
     ['', '', ''],

@@ -16,6 +16,8 @@ export interface FlightOptions {
   newConnectionId(): number;
   /** If absent, connections are not encrypted. */
   readonly certificate?: RpcCertificate | undefined;
+  /** Registers a listener for a renewed certificate. */
+  readonly onRenewal?: (listener: (certificate: RpcCertificate) => void) => void;
   /** The server version reported to clients. */
   readonly version: string;
 }
@@ -31,5 +33,6 @@ export async function openFlightServer(env: Env, options: FlightOptions, opened:
     .start();
   const server = opened.add(new GrpcServer({ security: certificate }));
   server.add(flight.FlightServiceDefinition, new FlightService({ arrow, logins, version }).handlers);
+  options.onRenewal?.((renewed) => server.replaceCertificate(renewed));
   return server.listen(address);
 }

@@ -5,7 +5,7 @@
 
 import { createServer, type Server } from 'node:net';
 import type { Duplex } from 'node:stream';
-import { createSecureContext } from 'node:tls';
+import { createSecureContext, type SecureContext } from 'node:tls';
 import {
   type Address,
   chain,
@@ -69,6 +69,12 @@ export class MySqlServer {
         this.#onConnectionClosed(connection);
       },
     };
+  }
+
+  /** Returns the TLS settings of a new connection, or undefined while TLS is off. Other ports of the server share them. */
+  async secureContext(): Promise<SecureContext | undefined> {
+    const versions = this.#host.sessions.tlsVersions ?? TLS_VERSIONS;
+    return versions.length === 0 ? undefined : (await this.#host.secureContext?.(versions))?.secureContext;
   }
 
   /** Rejects with Node's error, such as EADDRINUSE, if the address cannot be bound. */
@@ -211,21 +217,22 @@ export class MySqlServer {
   }
 }
 
-/** Keeps one context for each list of protocol versions. */
+/** Keeps one context for each list of protocol versions, until the credentials change. */
 function secureContextOf(
   tls: NonNullable<MySqlServerOptions['tls']>,
 ): (versions: readonly TlsVersion[]) => ValueOrPromise<TlsContext> {
   const contexts = new Map<string, TlsContext>();
+  let latest: TlsCredentials | undefined;
   const make = (credentials: TlsCredentials, versions: readonly TlsVersion[]): TlsContext => {
-    const context = makeSecureContext(credentials, versions);
+    if (credentials !== latest) contexts.clear();
+    latest = credentials;
+    const context = contexts.get(versions.join()) ?? makeSecureContext(credentials, versions);
     contexts.set(versions.join(), context);
     return context;
   };
   // Credentials that are given directly are validated now.
   if (typeof tls !== 'function') make(tls, TLS_VERSIONS);
-  return (versions) =>
-    contexts.get(versions.join()) ??
-    chain(typeof tls === 'function' ? tls() : tls, (credentials) => make(credentials, versions));
+  return (versions) => chain(typeof tls === 'function' ? tls() : tls, (credentials) => make(credentials, versions));
 }
 
 function makeSecureContext(

@@ -29,7 +29,7 @@ export interface MySqlServerOptions {
   readonly connectTimeoutMs: number;
   /** If absent, every PROXY protocol header is refused. */
   readonly proxyProtocol?: ProxyProtocolOptions | undefined;
-  /** If absent, TLS is not offered. A function is called for each client that requests TLS, until a call succeeds. */
+  /** If absent, TLS is not offered. A function is called for each client that requests TLS. */
   readonly tls?: TlsCredentials | (() => Promise<TlsCredentials>) | undefined;
   /**
    * Returns the PEM of the RSA key that encrypts passwords without TLS. It is called on first use. The default is the

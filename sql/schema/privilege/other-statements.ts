@@ -7,7 +7,6 @@ import type { UnparsedStatement } from '../../../parser/index.ts';
 
 const RELOAD_TLS = /^ALTER\s+INSTANCE\s+RELOAD\s+TLS(\s+NO\s+ROLLBACK\s+ON\s+ERROR)?\s*$/i;
 
-/** MySQL needs it after SET GLOBAL tls_version, so scripts send it. */
 export function reloadsTls({ text }: UnparsedStatement): boolean {
   return RELOAD_TLS.test(text);
 }

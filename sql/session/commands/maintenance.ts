@@ -3,7 +3,7 @@
  * files of their own.
  */
 
-import { tryOr } from '../../../base/index.ts';
+import { isBug, messageOf, tryOr } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import type {
   FlushStatement,
@@ -11,6 +11,7 @@ import type {
   ResetStatement,
   TableMaintenance,
   TableName,
+  UnparsedStatement,
 } from '../../../parser/index.ts';
 import { accountName } from '../../schema/privilege/account-store.ts';
 import { reloadsTls } from '../../schema/privilege/other-statements.ts';
@@ -41,13 +42,21 @@ export const MAINTENANCE_COMMANDS = {
   'table-maintenance': withStatementBinlogging(runMaintenance),
   reset: handlerOf(runReset),
   kill: handlerOf(runKill),
-  // ALTER INSTANCE RELOAD TLS only warns. tls_version applies as soon as it is set, and certificates are read only at
-  // startup.
-  other: handlerOf((session, statement) => {
-    if (!reloadsTls(statement)) throw sqlErrors.notSupportedYet(statement.command);
-    addWarning(session, sqlErrors.notSupportedYet('reloading certificates without a restart'));
-  }),
+  other: handlerOf(runReloadTls),
 } satisfies Commands;
+
+async function runReloadTls(session: Session, statement: UnparsedStatement): Promise<void> {
+  if (!reloadsTls(statement)) throw sqlErrors.notSupportedYet(statement.command);
+  const { reloadCertificate } = session.server;
+  if (reloadCertificate === undefined)
+    addWarning(session, sqlErrors.notSupportedYet('reloading certificates in an embedded database'));
+  await reloadCertificate?.().catch((cause: unknown) => {
+    if (isBug(cause)) throw cause;
+    const error = sqlErrors.daSslLibraryError(messageOf(cause));
+    if (!/ON\s+ERROR/i.test(statement.text)) throw error;
+    addWarning(session, error);
+  });
+}
 
 async function runKill(session: Session, statement: KillStatement, source: Buffer): Promise<void> {
   const { id } = statement;

@@ -221,6 +221,7 @@ export async function openServerContext(
     logSettings: binlog && (await BinlogSettingsStore.open(storage, globals, binlog)),
     clockHistory: new ClockHistory(env.clock, storage),
     backups: options.backups,
+    reloadCertificate: options.reloadCertificate,
     files: serverFilesOf(options),
     gtidClaims: new GtidClaims(storage, sharedPlanner.catalog.features, binlog),
     openDecoder: options.openDecoder,

@@ -55,6 +55,8 @@ export interface ServerServices {
   readonly binlog?: BinaryLog | undefined;
   /** Serves BACKUP, RESTORE and SHOW BACKUPS. If absent, those statements fail. */
   readonly backups?: Backups | undefined;
+  /** Serves ALTER INSTANCE RELOAD TLS. It rejects if the files cannot be used. */
+  readonly reloadCertificate?: (() => Promise<unknown>) | undefined;
   /** Creates a session's decoder for BINLOG statements. If absent, those statements fail. */
   readonly openDecoder?: (() => EventDecoder) | undefined;
   /** The layer adds its parts to this budget, and shows all parts in performance_schema. */

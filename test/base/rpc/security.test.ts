@@ -185,3 +185,23 @@ test('a channel connects although Date.now has been replaced by a clock that is 
   context.mock.method(Date, 'now', () => now() - 3_600_000);
   await assert.doesNotReject(channel.ready({ timeoutMs: 30_000 }).then(() => check(channel)));
 });
+
+const STAGES = [undefined, 'allow', 'prefer', 'require'] as const;
+
+for (const [serverAt, serverMode] of STAGES.entries())
+  test(`a server in the TLS mode ${serverMode ?? 'off'} serves exactly the clients whose protocol it accepts`, async (context) => {
+    const served: boolean[] = [];
+    for (const mode of STAGES) {
+      const channel = await connect(context, {
+        ...(serverMode && { serverSecurity: new RpcSecurity(valid, { mode: serverMode }) }),
+        ...(mode && { clientSecurity: new RpcSecurity(valid, { mode }) }),
+      });
+      served.push(
+        await check(channel).then(
+          () => true,
+          () => false,
+        ),
+      );
+    }
+    assert.deepEqual(served, [serverAt < 3, serverAt < 3, serverAt > 0, serverAt > 0]);
+  });
