@@ -15,13 +15,7 @@ import { compareSystemZones, zoneDependentColumns } from './time-zones.ts';
 
 /** Without these privileges, the source would hide some objects without an error. */
 const SCHEMA_READ_PRIVILEGES = ['SELECT', 'SHOW VIEW', 'TRIGGER', 'EVENT'];
-const SOURCE_PRIVILEGES = [
-  ...SCHEMA_READ_PRIVILEGES,
-  'RELOAD',
-  'LOCK TABLES',
-  'REPLICATION SLAVE',
-  'REPLICATION CLIENT',
-];
+const SOURCE_PRIVILEGES = [...SCHEMA_READ_PRIVILEGES, 'LOCK TABLES', 'REPLICATION SLAVE', 'REPLICATION CLIENT'];
 const MARIADB_PRIVILEGE_ALIASES: Readonly<Record<string, string>> = { 'BINLOG MONITOR': 'REPLICATION CLIENT' };
 /** Settings that change what the statements of an application do. */
 const COMPARED_SETTINGS = ['sql_mode', 'time_zone', 'transaction_isolation', 'lower_case_table_names'];

@@ -45,6 +45,7 @@ export const ERRNO = {
   unknownVariable: 1193,
   lockWaitTimeout: 1205,
   deadlock: 1213,
+  userDenied: 1045,
   accessDenied: 1227,
   notSupported: 1235,
   noSuchRoutine: 1305,

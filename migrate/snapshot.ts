@@ -2,7 +2,7 @@
  * A consistent snapshot of the source: several transactions that see the same rows, with the binlog position and the
  * schema of that moment.
  *
- * FLUSH TABLES WITH READ LOCK stops writes while the transactions start. DDL stays blocked until the schema has been
+ * A read lock (`source-lock.ts`) stops writes while the transactions start. DDL stays blocked until the schema has been
  * read: by a backup lock if the account may take one, and otherwise by the read lock. After that, DDL is possible again,
  * and `readTables` reports the tables that it has changed.
  *
@@ -13,13 +13,12 @@
 import { pause } from '../base/index.ts';
 import { type Account, readAccounts } from './accounts.ts';
 import type { Connection } from './connection.ts';
-import { ERRNO, hasErrno, ignoreErrnos, MigrationError } from './errors.ts';
+import { ERRNO, ignoreErrnos, MigrationError } from './errors.ts';
 import type { Migration } from './migration.ts';
 import { hasNonInnoDbTables, isUnchanged, readSchema, type Schema, type Table } from './schema.ts';
+import { blockWrites, CHANGING_DEFINITIONS, isOutdated, keepLocked, openLocker } from './source-lock.ts';
 import { sqlName } from './sql-text.ts';
 
-/** Writers queue behind the read lock while it waits for a long statement, so it gives up soon and tries again. */
-const LOCK_WAIT_SECONDS = 3;
 const LOCK_ATTEMPTS = 10;
 const LOCK_RETRY_DELAY_MS = 2000;
 /** Tables up to this size take no noticeable time to read. */
@@ -52,46 +51,9 @@ export async function readPosition(server: Connection): Promise<BinlogPosition> 
   return { file: status['File'] ?? '', offset: Number(status['Position']), gtids };
 }
 
-/** Blocks writes. Returns why that is not possible now, in which case the caller must release the locks. */
-async function blockWrites(locker: Connection): Promise<{ hasBackupLock: boolean } | string> {
-  try {
-    const backupLock = locker.run('LOCK INSTANCE FOR BACKUP');
-    const hasBackupLock = (await ignoreErrnos(backupLock, ERRNO.syntax, ERRNO.accessDenied)) !== undefined;
-    await locker.run('FLUSH TABLES WITH READ LOCK');
-    // The rows of a prepared transaction are neither in the snapshot nor in the binlog after its position.
-    const prepared = await ignoreErrnos(locker.rawRows('XA RECOVER'), ERRNO.accessDenied, ERRNO.xaDenied);
-    return prepared?.length ? 'it has prepared XA transactions; see XA RECOVER' : { hasBackupLock };
-  } catch (error) {
-    if (!hasErrno(error, ERRNO.lockWaitTimeout, ERRNO.deadlock)) throw error;
-    return 'a long statement delays FLUSH TABLES WITH READ LOCK; see SHOW PROCESSLIST';
-  }
-}
-
-async function lockSource(migration: Migration): Promise<{ locker: Connection; hasBackupLock: boolean }> {
-  const { env, servers, sourceLogin, progress } = migration;
-  for (let attempt = 1; ; attempt++) {
-    const locker = await servers.openSource(sourceLogin);
-    await locker.run(`SET lock_wait_timeout = ${LOCK_WAIT_SECONDS}`);
-    const locked = await blockWrites(locker);
-    if (typeof locked !== 'string') return { locker, ...locked };
-    servers.close([locker]);
-    if (attempt === LOCK_ATTEMPTS) throw new MigrationError(`cannot take a snapshot of the source: ${locked}`);
-    progress.warn(`cannot take a snapshot of the source yet: ${locked}`);
-    await pause(env.timers, LOCK_RETRY_DELAY_MS);
-  }
-}
-
 export async function startSnapshotTransaction(connection: Connection): Promise<void> {
   await connection.run('SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ');
   await connection.run('START TRANSACTION WITH CONSISTENT SNAPSHOT, READ ONLY');
-}
-
-/** Tables without transactions are in no snapshot. They are locked against writes until they have been read. */
-async function lockTables({ servers, sourceLogin }: Migration, tables: readonly Table[]): Promise<Connection> {
-  const holder = await servers.openSource(sourceLogin);
-  await holder.run(`SET lock_wait_timeout = ${LOCK_WAIT_SECONDS}`);
-  await holder.run(`LOCK TABLES ${tables.map((table) => `${sqlName(table)} READ`).join(', ')}`);
-  return holder;
 }
 
 export function isSmallTable(table: Table): boolean {
@@ -136,31 +98,57 @@ export interface Snapshot {
   readonly holders: ReadonlyMap<Connection, readonly Table[]>;
 }
 
-export async function openSnapshot(migration: Migration, { wants, pins }: SnapshotOptions): Promise<Snapshot> {
-  const { servers, sourceLogin, source, state, threads } = migration;
-  const readers = await Promise.all(Array.from({ length: threads }, () => servers.openSource(sourceLogin)));
-  const { locker, hasBackupLock } = await lockSource(migration);
+/** Returns why no snapshot can be taken now. */
+async function trySnapshot(
+  migration: Migration,
+  readers: readonly Connection[],
+  { wants, pins }: SnapshotOptions,
+): Promise<Snapshot | string> {
+  const { servers, source, state } = migration;
+  const locker = await openLocker(migration);
   const holders = new Map<Connection, readonly Table[]>();
   try {
+    const lock = await blockWrites(migration, locker);
+    if (typeof lock === 'string') return lock;
     await Promise.all(readers.map(startSnapshotTransaction));
-    const position = await readPosition(locker);
-    const allowsWrites = hasBackupLock && !(await hasNonInnoDbTables(source, state.selection));
+    const position = await readPosition(source);
+    const allowsWrites = lock.hasBackupLock && !(await hasNonInnoDbTables(source, state.selection));
     if (allowsWrites) await locker.run('UNLOCK TABLES');
     const schema = await readSchema(source, state.selection);
     const accounts = await readAccounts(migration);
+    if (isOutdated(lock, schema, accounts)) return CHANGING_DEFINITIONS;
     const tables = inReadingOrder(schema.tables.filter(wants));
     const unversioned = tables.filter(({ isTransactional }) => !isTransactional);
-    if (unversioned.length > 0) holders.set(await lockTables(migration, unversioned), unversioned);
+    if (unversioned.length > 0) holders.set(await keepLocked(migration, locker, lock, unversioned), unversioned);
+    // The readers would queue behind DDL that waits for a table lock.
+    else if (lock.definitionsBefore !== undefined) await locker.run('UNLOCK TABLES');
     const toPin = tables.filter((table) => pins(table) || !table.isTransactional);
     if (migration.isShoal && allowsWrites && toPin.length > 0) holders.set(locker, toPin);
-    const pinned = readers.map((_, i) => toPin.filter((_, at) => at % threads === i));
-    for (const [i, reader] of readers.entries()) {
-      await reader.run('SAVEPOINT unlocked');
-      for (const table of pinned[i] ?? []) await openTable(reader, table);
-    }
-    return { readers, position, schema, accounts, tables, pinned, holders };
+    return { readers, position, schema, accounts, tables, pinned: await pinTables(readers, toPin), holders };
   } finally {
     if (!holders.has(locker)) servers.close([locker]);
+  }
+}
+
+async function pinTables(readers: readonly Connection[], tables: readonly Table[]): Promise<Snapshot['pinned']> {
+  const pinned = readers.map((_, i) => tables.filter((_, at) => at % readers.length === i));
+  for (const [i, reader] of readers.entries()) {
+    await reader.run('SAVEPOINT unlocked');
+    for (const table of pinned[i] ?? []) await openTable(reader, table);
+  }
+  return pinned;
+}
+
+export async function openSnapshot(migration: Migration, options: SnapshotOptions): Promise<Snapshot> {
+  const { env, servers, sourceLogin, threads, progress } = migration;
+  for (let attempt = 1; ; attempt++) {
+    const readers = await Promise.all(Array.from({ length: threads }, () => servers.openSource(sourceLogin)));
+    const outcome = await trySnapshot(migration, readers, options);
+    if (typeof outcome !== 'string') return outcome;
+    servers.close(readers);
+    if (attempt === LOCK_ATTEMPTS) throw new MigrationError(`cannot take a snapshot of the source: ${outcome}`);
+    progress.warn(`cannot take a snapshot of the source yet: ${outcome}`);
+    await pause(env.timers, LOCK_RETRY_DELAY_MS);
   }
 }
 

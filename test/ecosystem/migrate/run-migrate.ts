@@ -8,6 +8,7 @@ import { runSources } from '../sources/run-sources.ts';
 import { startShoal } from '../sources/servers.ts';
 import { loadWholeDump, surviveBadInput } from './bad-input.ts';
 import { copyAndCompareExactly } from './exact-copy.ts';
+import { moveWithoutGlobalLock } from './managed-move.ts';
 import { moveFromMariaDb } from './mariadb-move.ts';
 import { stayInsideSelection } from './partial-move.ts';
 import {
@@ -51,6 +52,7 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
   dump: scenario(loadWholeDump, startSingleServer),
   'bad-input': scenario(surviveBadInput, startSingleServer, () => startSource({ hasGtids: false })),
   partial: scenario(stayInsideSelection, startSingleServer),
+  managed: scenario(moveWithoutGlobalLock, startSingleServer),
   exact: scenario(copyAndCompareExactly, () => startShoal({ TZ: 'Asia/Kathmandu' })),
   server: scenario(moveEverything, startSingleServer),
   playground: scenario(moveEverything, startPlayground),
