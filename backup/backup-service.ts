@@ -7,11 +7,13 @@ import { PdError } from '../pd/index.ts';
 import {
   type BackupOptions,
   type BackupRecord,
+  type BackupSchedule,
   type Backups,
   disableTtl,
   type LogBackupStatus,
   NO_CLIENT,
   type ObjectRestoreOptions,
+  type PurgeOptions,
   RESTORE_LOCK,
   type RestoreOptions,
   resultOf,
@@ -26,6 +28,8 @@ import { restoreObjects } from './partial/restore-objects.ts';
 import type { ScratchOptions } from './partial/scratch-server.ts';
 import { adoptGtids, binlogToReplay, chooseBackup, replayLog } from './replay.ts';
 import { type RestoreDestination, type RestoreJob, requireEmpty, restoreSnapshot } from './restore.ts';
+import { requireNoRestore, whilePinned } from './restore-pins.ts';
+import { deleteExpired, findExpired } from './retention.ts';
 import type { Scope } from './scope.ts';
 import { uploadedUpToWallTime } from './shipped-log.ts';
 import { type BackupSource, takeBackup } from './take-backup.ts';
@@ -41,6 +45,7 @@ export interface BackupServiceOptions
 }
 
 const CONCURRENCY = 4;
+const COMPRESSION_LEVEL = 1;
 const MAX_JOB_RECORDS = 100;
 
 type Writable<T> = { -readonly [K in keyof T]: T[K] };
@@ -75,7 +80,7 @@ export class BackupService implements Backups {
   attachSqlLayer(sql: SqlLayer): void {
     this.#sql = sql;
     const { binlog } = this.#options;
-    this.#binlogShipper = binlog && new LogShipper({ ...this.#options, binlog, sql });
+    this.#binlogShipper = binlog && new LogShipper({ ...this.#options, binlog, sql, backups: this });
   }
 
   get records(): readonly BackupRecord[] {
@@ -85,6 +90,7 @@ export class BackupService implements Backups {
   backUp(options: BackupOptions): Promise<BackupRecord> {
     return this.#runJob('backup', options, async (target, record) => {
       const { env, storage } = this.#options;
+      const compressionLevel = await this.#compressionLevelOf(options);
       await createMarker(target, env.random);
       const lock = await target.lock();
       try {
@@ -96,6 +102,7 @@ export class BackupService implements Backups {
         return await takeBackup(source, target, {
           scope: options.objects,
           sinceMs: options.sinceMs,
+          compressionLevel,
           ...jobControlOf(options, record),
           maxBytesPerSecond: options.maxBytesPerSecond ?? Number.POSITIVE_INFINITY,
         });
@@ -103,6 +110,40 @@ export class BackupService implements Backups {
         await lock.release();
       }
     });
+  }
+
+  async #compressionLevelOf({ compressionLevel }: BackupOptions): Promise<number> {
+    if (await this.#context.sql.catalog.features.isActive('managed-backups'))
+      return compressionLevel ?? COMPRESSION_LEVEL;
+    if ((compressionLevel ?? 0) > 0)
+      throw new BackupError('backups cannot be compressed before the upgrade is finished');
+    return 0;
+  }
+
+  async purge({
+    target: url,
+    keyFile,
+    retentionMs,
+    isDryRun,
+    checkInterrupted,
+  }: PurgeOptions): Promise<readonly string[]> {
+    const { env, storage } = this.#options;
+    const target = await openTarget(env, url, keyFile);
+    await requireMarker(target);
+    // Either clock may be ahead.
+    const cutoffMs = Math.min(env.clock.nowMs(), physicalMsOf(await storage.currentTs())) - retentionMs;
+    const lock = isDryRun ? undefined : await target.lock();
+    try {
+      const items = await findExpired(target, await serverUuid(storage, env.random), cutoffMs);
+      const check = (): Promise<void> => {
+        checkInterrupted();
+        return requireNoRestore(target, env.clock.nowMs());
+      };
+      if (!isDryRun) await deleteExpired(target, items, check);
+      return items.map(({ name }) => name);
+    } finally {
+      await lock?.release();
+    }
   }
 
   restore(options: RestoreOptions): Promise<BackupRecord> {
@@ -132,19 +173,21 @@ export class BackupService implements Backups {
         if (Number(row?.['isOurs']) !== 1)
           throw new BackupError('a restore is running on another server of the cluster: wait until it ends');
         await requireMarker(target);
-        const manifest = await chooseBackup(target, options, scope);
-        const log = options.until && (await binlogToReplay(target, manifest, options.until));
-        // All warnings of a restore go to the client and the log, and SHOW RESTORES keeps the first.
-        let firstWarning = '';
-        const warn = (message: string): void => {
-          firstWarning ||= message;
-          options.warn?.(message);
-          place.logger.warn({ target: target.url }, message);
-        };
-        const report = (message: string): unknown => Object.assign(record, { message });
-        await restore({ ...place, ...jobControlOf(options, record), target, manifest, log, warn, report });
-        report(firstWarning);
-        return manifest;
+        return whilePinned(place, target, async () => {
+          const manifest = await chooseBackup(target, options, scope);
+          const log = options.until && (await binlogToReplay(target, manifest, options.until));
+          // All warnings of a restore go to the client and the log, and SHOW RESTORES keeps the first.
+          let firstWarning = '';
+          const warn = (message: string): void => {
+            firstWarning ||= message;
+            options.warn?.(message);
+            place.logger.warn({ target: target.url }, message);
+          };
+          const report = (message: string): unknown => Object.assign(record, { message });
+          await restore({ ...place, ...jobControlOf(options, record), target, manifest, log, warn, report });
+          report(firstWarning);
+          return manifest;
+        });
       }),
     );
   }
@@ -219,12 +262,12 @@ export class BackupService implements Backups {
     refuseForeignEndpoint(this.#options.env, target, isStored);
   }
 
-  shipLog(target: string, keyFile?: string): Promise<void> {
-    return this.#requireShipper().begin(target, keyFile);
+  shipLog(target: string, keyFile?: string, schedule?: BackupSchedule): Promise<void> {
+    return this.#requireShipper().begin(target, keyFile, schedule);
   }
 
-  stopLog(): Promise<void> {
-    return this.#requireShipper().end();
+  stopLog(checkInterrupted?: () => void): Promise<boolean> {
+    return this.#requireShipper().end(checkInterrupted);
   }
 
   async logStatus(): Promise<LogBackupStatus | undefined> {

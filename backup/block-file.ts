@@ -3,11 +3,13 @@
  *
  * A file begins with `SHOALKV1`. Each block has a kind (1 byte), a length (4), a CRC32 of kind and contents (4), and
  * the contents. A pair is the length of its key and of its value (4 bytes each), followed by both. The last block holds
- * the total counts, so that truncation is detected. Numbers are big-endian.
+ * the total counts, so that truncation is detected. Numbers are big-endian. A block of pairs is stored in the
+ * DEFLATE format if that makes it smaller.
  */
 
 import { createHash } from 'node:crypto';
-import { crc32 } from 'node:zlib';
+import { promisify } from 'node:util';
+import { crc32, deflateRaw, inflateRaw } from 'node:zlib';
 import { copyBytes, type Key, type KvPair, keyFromBytes, partitionPoint, viewOf } from '../base/index.ts';
 import type { PackedRows } from '../engine/index.ts';
 import type { BaseBackupBlocks, FileIndex, IndexedBlock } from './block-index.ts';
@@ -15,7 +17,7 @@ import { checksumText } from './layout.ts';
 import { BackupError, type TargetReader, type TargetWriter } from './target.ts';
 
 const MAGIC = Buffer.from('SHOALKV1');
-const BLOCK_KIND = { pairs: 1, end: 2 } as const;
+const BLOCK_KIND = { pairs: 1, end: 2, compressedPairs: 3 } as const;
 const HEADER_BYTES = 9;
 const PAIR_HEADER_BYTES = 8;
 const END_BLOCK_BYTES = 16;
@@ -23,6 +25,7 @@ const END_BLOCK_BYTES = 16;
 const FIRST_KEY_OFFSET = HEADER_BYTES + PAIR_HEADER_BYTES;
 const DIGEST_DIGITS = 32;
 const BLOCK_BYTES = 1 << 20;
+const ZLIB_CHUNK_BYTES = 256 << 10;
 /**
  * A sanity limit for reading. Only a single large value makes a block exceed BLOCK_BYTES, and no value is this large.
  */
@@ -60,7 +63,24 @@ class BlockChecksums {
   }
 }
 
+/** Returns the block in its compressed form, unless that is larger. The work is done in the thread pool. */
+async function compressBlock(block: Buffer, level: number): Promise<Buffer> {
+  const contents = await promisify(deflateRaw)(block.subarray(HEADER_BYTES), { level, chunkSize: ZLIB_CHUNK_BYTES });
+  if (HEADER_BYTES + contents.length >= block.length) return block;
+  const header = Buffer.alloc(HEADER_BYTES);
+  header[0] = BLOCK_KIND.compressedPairs;
+  header.writeUInt32BE(contents.length, 1);
+  header.writeUInt32BE(crc32(contents, crc32(header.subarray(0, 1))), 5);
+  return Buffer.concat([header, contents]);
+}
+
+async function uncompressedContents(header: Buffer, contents: Buffer): Promise<Buffer> {
+  if (header[0] !== BLOCK_KIND.compressedPairs) return contents;
+  return promisify(inflateRaw)(contents, { chunkSize: ZLIB_CHUNK_BYTES, maxOutputLength: MAX_BLOCK_BYTES });
+}
+
 export class BlockWriter {
+  readonly #compressionLevel: number;
   readonly #writer: TargetWriter;
   readonly #name: string;
   readonly #baseBackupBlocks: BaseBackupBlocks | undefined;
@@ -75,7 +95,8 @@ export class BlockWriter {
   #checksum = 0;
 
   /** `name` is that of the file in the target. A block that `base` has unchanged is referenced instead of written again. */
-  constructor(writer: TargetWriter, name: string, base: BaseBackupBlocks | undefined) {
+  constructor(writer: TargetWriter, name: string, base: BaseBackupBlocks | undefined, compressionLevel = 0) {
+    this.#compressionLevel = compressionLevel;
     this.#writer = writer;
     this.#name = name;
     this.#baseBackupBlocks = base;
@@ -156,17 +177,24 @@ export class BlockWriter {
     block.writeUInt32BE(sums.checksum, 5);
     this.#usedBytes = HEADER_BYTES;
     this.#blockChecksums = new BlockChecksums(BLOCK_KIND.pairs);
-    if (kind === BLOCK_KIND.pairs && this.#tryReuseBaseBlock(block, sums.digest())) return;
-    this.#checksum = crc32(block.subarray(0, HEADER_BYTES), this.#checksum);
-    await this.#append(block);
+    const stored = kind === BLOCK_KIND.pairs ? await this.#indexBlock(block, sums.digest()) : block;
+    if (stored === undefined) return;
+    this.#checksum = crc32(stored.subarray(0, HEADER_BYTES), this.#checksum);
+    await this.#append(stored);
   }
 
-  #tryReuseBaseBlock(block: Buffer, digest: string): boolean {
+  /** Returns the bytes to write, or undefined if the base has the same block. */
+  async #indexBlock(block: Buffer, digest: string): Promise<Buffer | undefined> {
     const key = block.toString('hex', FIRST_KEY_OFFSET, FIRST_KEY_OFFSET + block.readUInt32BE(HEADER_BYTES));
     const same = this.#baseBackupBlocks?.findIdentical(key, digest, block.length);
-    const own = { file: this.#name, at: this.#writtenBytes, bytes: block.length, checksum: block.readUInt32BE(5) };
-    this.#blocks.push(same ?? { key, digest, ...own });
-    return same !== undefined;
+    if (same !== undefined) {
+      this.#blocks.push(same);
+      return undefined;
+    }
+    const stored = this.#compressionLevel === 0 ? block : await compressBlock(block, this.#compressionLevel);
+    const checksum = stored.readUInt32BE(5);
+    this.#blocks.push({ key, digest, file: this.#name, at: this.#writtenBytes, bytes: block.length, checksum });
+    return stored;
   }
 
   async #append(bytes: Buffer): Promise<void> {
@@ -253,7 +281,7 @@ export class BlockReader {
     if (header[0] === BLOCK_KIND.end) return this.#verifyEndBlock(contents);
     this.last = { at: this.#readOffset, checksum: header.readUInt32BE(5) };
     this.#readOffset += HEADER_BYTES + contents.length;
-    return contents;
+    return uncompressedContents(header, contents);
   }
 
   /** Returns the block at an offset. Throws BackupError if it does not have the given checksum. */
@@ -261,7 +289,7 @@ export class BlockReader {
     this.#readOffset = at;
     const { header, contents } = await this.#read();
     if (header.readUInt32BE(5) !== checksum) throw this.#corruptionError('a block does not match the index');
-    return contents;
+    return uncompressedContents(header, contents);
   }
 
   async #read(): Promise<{ readonly header: Buffer; readonly contents: Buffer }> {

@@ -18,7 +18,7 @@ export interface IndexedBlock {
   /** The name of the data file that stores the block. */
   readonly file: string;
   readonly at: number;
-  /** The size of the block, including its header. */
+  /** The uncompressed size of the block, including its header. */
   readonly bytes: number;
   /** The CRC32 in the block's header. */
   readonly checksum: number;

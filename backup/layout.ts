@@ -23,6 +23,8 @@ export const PARTIAL_BACKUP_FORMAT = 3;
 export const EXTENDED_SCHEMA_FORMAT = 4;
 /** The same for a backup with range partitions on PAD SPACE strings, which versions before 0.15.0 would misread. */
 export const PADDED_BOUNDS_FORMAT = 5;
+/** The same for any backup with compressed blocks, which versions before 0.17.0 would misread. */
+export const COMPRESSED_FORMAT = 6;
 export const MARKER_FILE = 'shoal-backup.json';
 const FULL_BACKUPS_FOLDER = 'copies';
 /** The folder of incremental backups. */
@@ -134,7 +136,14 @@ export async function readRecord<T extends { readonly format: number }>(
   const bytes = await target.get(name);
   return (
     bytes &&
-    decodeRecord<T>(bytes, `${target.url}/${name}`, PARTIAL_BACKUP_FORMAT, EXTENDED_SCHEMA_FORMAT, PADDED_BOUNDS_FORMAT)
+    decodeRecord<T>(
+      bytes,
+      `${target.url}/${name}`,
+      PARTIAL_BACKUP_FORMAT,
+      EXTENDED_SCHEMA_FORMAT,
+      PADDED_BOUNDS_FORMAT,
+      COMPRESSED_FORMAT,
+    )
   );
 }
 

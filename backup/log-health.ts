@@ -10,6 +10,8 @@ import { readLogBackupTask, readShipperRecord } from './log-record.ts';
 const MAX_LAG_MS = 300_000;
 /** Another server takes over an expired lease well within this time, if it can reach the target. */
 const TAKEOVER_MS = 10_000;
+/** A scheduled backup is late if it has not ended after half an interval, or after this time if that is longer. */
+const MIN_BACKUP_GRACE_MS = 3_600_000;
 
 /** The messages do not name the target, which only backup administrators may see. Throws TransactionError. */
 export async function logBackupProblems(storage: Storage): Promise<readonly Problem[]> {
@@ -17,12 +19,16 @@ export async function logBackupProblems(storage: Storage): Promise<readonly Prob
   if (task === undefined) return [];
   const { status, untilMs = 0 } = (await readShipperRecord(storage)) ?? {};
   const nowMs = physicalMsOf(await storage.currentTs());
-  const { state, message, reachedMs = 0 } = status?.target === task.target ? status : {};
+  const { state, message, reachedMs = 0, nextBackupMs = nowMs } = status?.target === task.target ? status : {};
   const lagMs = nowMs - Math.max(reachedMs, task.sinceMs);
   const failing = (text: string): readonly Problem[] => [problem('backup-failing', `The binlog backup ${text}`)];
   if (nowMs > Math.max(untilMs, task.sinceMs) + TAKEOVER_MS)
     return failing('has stopped: no server reaches its target');
   if (state === 'failing') return failing('is failing');
   if (message === NEEDS_NEW_BACKUP) return failing(`is incomplete: ${message}`);
+  if (task.schedule !== undefined && nowMs - nextBackupMs > Math.max(MIN_BACKUP_GRACE_MS, task.schedule.intervalMs / 2))
+    return [
+      problem('backup-failing', `The scheduled backup is ${Math.round((nowMs - nextBackupMs) / 60_000)} minutes late`),
+    ];
   return lagMs > MAX_LAG_MS ? failing(`is ${Math.round(lagMs / 60_000)} minutes behind`) : [];
 }

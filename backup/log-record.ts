@@ -4,7 +4,14 @@
  */
 
 import { type Key, type KeyRange, keyOf, nextKey, physicalMsOf } from '../base/index.ts';
-import { inTransaction, type JobLease, type JobLeases, type LogBackupStatus } from '../sql/index.ts';
+import {
+  BACKUP_SLOT_KEY,
+  type BackupSchedule,
+  inTransaction,
+  type JobLease,
+  type JobLeases,
+  type LogBackupStatus,
+} from '../sql/index.ts';
 import type { Storage } from '../tikv-lite/index.ts';
 
 /** The duration of the uploader's lease, after which another gateway takes over. */
@@ -21,6 +28,11 @@ export const secretRange: KeyRange & { readonly end: Key } = {
   end: nextKey(CREDENTIAL_URL_KEY),
 };
 
+export interface StoredSchedule extends BackupSchedule {
+  /** The time of the first backup. The others follow at multiples of the interval. */
+  readonly sinceMs: number;
+}
+
 export interface LogBackupTask {
   readonly target: string;
   /** The id in the target's marker file. On another machine the same path may be a different directory. */
@@ -29,6 +41,7 @@ export interface LogBackupTask {
   readonly keyFile?: string | undefined;
   /** The time of the BACKUP LOGS statement. Older transactions need not be uploaded. */
   readonly sinceMs: number;
+  readonly schedule?: StoredSchedule | undefined;
 }
 
 export interface ShipperRecord extends JobLease {
@@ -52,14 +65,30 @@ export async function readCredentialUrl(storage: Storage): Promise<string | unde
   return value && Buffer.from(value).toString();
 }
 
-export function writeLogBackupTask(storage: Storage, order: LogBackupTask | undefined, access?: string): Promise<void> {
+/** The binlog is retained from the file `keptFrom` on, if that is given. */
+export function writeLogBackupTask(
+  storage: Storage,
+  order: LogBackupTask | undefined,
+  access?: string,
+  keptFrom?: string,
+): Promise<void> {
   return inTransaction(storage, (transaction) => {
     if (order === undefined) {
       transaction.delete(TARGET_KEY);
       transaction.delete(SHIPPER_LEASE_KEY);
+      transaction.delete(BACKUP_SLOT_KEY);
     } else transaction.put(TARGET_KEY, encode(order));
+    if (keptFrom !== undefined) transaction.put(BACKUP_SLOT_KEY, Buffer.from(keptFrom));
     if (access === undefined) transaction.delete(CREDENTIAL_URL_KEY);
     else transaction.put(CREDENTIAL_URL_KEY, Buffer.from(access));
+  });
+}
+
+/** Lets the binlog files before `file` be purged, unless the task has been replaced or stopped. */
+export function advanceBackupSlot(storage: Storage, { sinceMs }: LogBackupTask, file: string): Promise<void> {
+  return inTransaction(storage, async (transaction) => {
+    if (decode<LogBackupTask>(await transaction.get(TARGET_KEY))?.sinceMs === sinceMs)
+      transaction.put(BACKUP_SLOT_KEY, Buffer.from(file));
   });
 }
 

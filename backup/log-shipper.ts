@@ -5,30 +5,11 @@
  * keep their names and byte offsets, so uploading a chunk twice is harmless.
  */
 
-import {
-  composeTs,
-  type Env,
-  type KvPair,
-  type Logger,
-  messageOf,
-  PeriodicTask,
-  physicalMsOf,
-  reportIfBug,
-} from '../base/index.ts';
-import { LogCopy, logName, logNumber, MAGIC } from '../binlog/index.ts';
-import {
-  type BinaryLog,
-  binlogStartKey,
-  decodeBinlogStart,
-  type LogBackupStatus,
-  type LogPosition,
-  persistedSettingKeyRanges,
-  type SqlLayer,
-  scanAll,
-} from '../sql/index.ts';
-import { type Storage, TransactionError } from '../tikv-lite/index.ts';
-import { lacksBackupSinceFork, markAbandonedLogs, NEEDS_NEW_BACKUP } from './forked-logs.ts';
-import { createMarker, manifestsIn, readMarker } from './layout.ts';
+import { type Logger, messageOf, PeriodicTask, pause, physicalMsOf, reportIfBug } from '../base/index.ts';
+import { type BackupSchedule, type Backups, type LogBackupStatus, serverUuid } from '../sql/index.ts';
+import { TransactionError } from '../tikv-lite/index.ts';
+import { NEEDS_NEW_BACKUP } from './forked-logs.ts';
+import { createMarker, readMarker } from './layout.ts';
 import {
   acquireShipperLease,
   type LogBackupTask,
@@ -37,211 +18,29 @@ import {
   readShipperRecord,
   writeLogBackupTask,
 } from './log-record.ts';
+import { LEASE_RENEW_MS, LogUpload, type LogUploadOptions } from './log-upload.ts';
 import { openTarget } from './open-target.ts';
 import { withoutTemporaryCredentials } from './s3/s3-location.ts';
-import {
-  addSettings,
-  logFolder,
-  readSettings,
-  readUploadProgress,
-  type SettingsFile,
-  type SettingsSnapshot,
-  writeUploadProgress,
-} from './shipped-log.ts';
+import { ScheduledBackups } from './scheduled-backups.ts';
 import { BackupError, type BackupTarget } from './target.ts';
 
-export interface LogShipperOptions {
-  readonly env: Env;
+export interface LogShipperOptions extends LogUploadOptions {
   readonly logger: Logger;
-  readonly storage: Storage;
-  readonly binlog: BinaryLog;
-  readonly sql: SqlLayer;
+  readonly backups: Pick<Backups, 'backUp' | 'purge'>;
 }
 
 const POLL_MS = 1000;
-/** The interval for renewing the lease, and for updating the progress file in the target while the binlog is idle. */
-const LEASE_RENEW_MS = 5000;
-/**
- * Settings changed longer ago than this are recorded as changed at this age, because older versions may have been
- * garbage collected.
- */
-const MAX_SETTINGS_HISTORY_MS = 300_000;
+/** STOP BACKUP LOGS gives up if the upload makes no progress for this long. */
+const DRAIN_STALL_MS = 30_000;
+const DRAIN_POLL_MS = 100;
 /** A warning is logged after this many consecutive failures. */
 const FAILURES_BEFORE_WARNING = 3;
-
-/** The upload of one binlog to one target. */
-class LogUpload {
-  readonly order: LogBackupTask;
-  readonly target: BackupTarget;
-  /** Identifies the binlog. RESET BINARY LOGS starts a new one. */
-  readonly start: string;
-  readonly copy: LogCopy;
-  #position: LogPosition;
-  reachedMs: number;
-  behindBytes = 0;
-  /** See `lacksBackupSinceFork`. Undefined until it is known. */
-  lacksBackup: boolean | undefined;
-  readonly #options: LogShipperOptions;
-  #lastSavedProgress = '';
-  #progressSavedAtMs = 0;
-  #settingsFileEnd: number;
-  #lastSettingsText: string;
-  #settingsTimeMs: number;
-  /** The error that ended the binlog stream. */
-  failure: unknown;
-  readonly #uploadEnded: Promise<void>;
-
-  private constructor(
-    options: LogShipperOptions,
-    { order, target, start, reachedMs }: Pick<LogUpload, 'order' | 'target' | 'start' | 'reachedMs'>,
-    place: LogPosition,
-    { all, end }: SettingsFile,
-  ) {
-    this.#options = options;
-    this.order = order;
-    this.target = target;
-    this.start = start;
-    this.#position = place;
-    this.reachedMs = reachedMs;
-    this.#lastSettingsText = settingsText(all.at(-1)?.pairs);
-    this.#settingsFileEnd = end;
-    this.#settingsTimeMs = all.at(-1)?.atMs ?? order.sinceMs;
-    this.copy = new LogCopy({
-      write: (file, position, bytes) => target.extend(`${logFolder(start)}/${file}`, position, bytes),
-    });
-    const request = { ...place, gtids: undefined, waits: true, checksum: 'CRC32', heartbeatMs: 0 } as const;
-    this.#uploadEnded = options.binlog.dump(request, this.copy).then(
-      () => {
-        this.failure ??= new BackupError('the binary log stream ended unexpectedly');
-      },
-      (error: unknown) => {
-        this.failure ??= error;
-      },
-    );
-  }
-
-  /** Throws BackupError, or SqlError if the binlog is unavailable. */
-  static async begin(options: LogShipperOptions, order: LogBackupTask, target: BackupTarget): Promise<LogUpload> {
-    const { storage, binlog } = options;
-    // Start at the time of the BACKUP LOGS statement: a backup begun just after it may still be running, and has no
-    // manifest with its position yet.
-    const since = await binlog.status(composeTs(order.sinceMs, 0));
-    const record = await storage.getLatest(binlogStartKey);
-    if (since.file === '' || record === undefined) throw new BackupError('the binary log has not started yet');
-    const log = decodeBinlogStart(record);
-    const start = log.after;
-    await markAbandonedLogs(target, log);
-    // The files before a fork belong to the folder of the abandoned binlog.
-    const file = (logNumber(since.file) ?? 0) < log.firstFile ? logName(log.firstFile) : since.file;
-    const names = new Set((await binlog.files()).map(({ name }) => name));
-    const shipped = await readUploadProgress(target, start);
-    const settings = await readSettings(target, start);
-    const parts = { order, target, start, reachedMs: shipped?.reachedMs ?? order.sinceMs };
-    if (shipped !== undefined && names.has(shipped.file)) return new LogUpload(options, parts, shipped, settings);
-    // Upload whole files, starting early enough to include the position of the newest whole backup.
-    const copies = (await manifestsIn(target)).filter(({ log }) => log?.start === start && names.has(log.file));
-    const newest = copies.findLast(({ scope }) => scope === undefined) ?? copies.at(-1);
-    const [first = file] = [newest?.log?.file ?? file, file].sort();
-    return new LogUpload(options, parts, { file: first, position: MAGIC.length }, settings);
-  }
-
-  get uploadedPosition(): LogPosition {
-    return this.copy.writtenPosition.file === '' ? this.#position : this.copy.writtenPosition;
-  }
-
-  /** Uploads the events received so far and records the progress in the target. */
-  async uploadPendingEvents(): Promise<void> {
-    if (this.failure !== undefined) throw this.failure;
-    const { storage, binlog, env, sql } = this.#options;
-    const ts = await storage.currentTs();
-    // A new observation includes a period of clock skew that has only just begun.
-    await sql.context.clockHistory.observe();
-    const skewedPeriods = await sql.context.clockHistory.periods();
-    const end = await binlog.status();
-    if (end.file === '') return;
-    const record = await storage.getLatest(binlogStartKey);
-    if (record === undefined || decodeBinlogStart(record).after !== this.start)
-      throw new BackupError('the binary log was reset: take a new backup with BACKUP DATABASE');
-    await this.copy.flush();
-    await this.#backUpSettings(physicalMsOf(ts));
-    const { uploadedPosition: place } = this;
-    const isAtEnd = place.file > end.file || (place.file === end.file && place.position >= end.position);
-    const reachedMs = isAtEnd ? physicalMsOf(ts) : this.reachedMs;
-    this.behindBytes = isAtEnd ? 0 : await this.#bytesBehind(place);
-    const nowMs = env.clock.monotonicMs();
-    const text = `${place.file}:${place.position} ${JSON.stringify(skewedPeriods)}`;
-    if (text !== this.#lastSavedProgress || nowMs - this.#progressSavedAtMs >= LEASE_RENEW_MS) {
-      if (this.lacksBackup !== false)
-        this.lacksBackup = await lacksBackupSinceFork(this.target, decodeBinlogStart(record));
-      await writeUploadProgress(this.target, this.start, {
-        ...place,
-        reachedMs,
-        ...(skewedPeriods.length > 0 && { skewedPeriods }),
-      });
-      [this.#lastSavedProgress, this.#progressSavedAtMs] = [text, nowMs];
-      // Report progress only after it is durable, because an operator may rely on it to delete the cluster.
-      this.reachedMs = reachedMs;
-    }
-  }
-
-  /** Makes the next round record its progress even if the binlog is idle. */
-  forceProgressSave(): void {
-    this.#progressSavedAtMs = Number.NEGATIVE_INFINITY;
-  }
-
-  async #bytesBehind({ file, position }: LogPosition): Promise<number> {
-    const files = await this.#options.binlog.files();
-    const bytes = files.filter(({ name }) => name >= file).reduce((sum, each) => sum + each.bytes, 0);
-    return Math.max(0, bytes - position);
-  }
-
-  /** Records the changes of persisted global variables with their times, because the binlog does not contain them. */
-  async #backUpSettings(ms: number): Promise<void> {
-    const sinceMs = Math.max(this.#settingsTimeMs, ms - MAX_SETTINGS_HISTORY_MS);
-    // The first entry records the initial values.
-    if (this.#settingsFileEnd === 0)
-      await this.#appendSettingsChanges(sinceMs - 1, { atMs: sinceMs, pairs: await this.#settingsAt(sinceMs) });
-    await this.#appendSettingsChanges(sinceMs, { atMs: ms, pairs: await this.#settingsAt(ms) });
-    this.#settingsTimeMs = ms;
-  }
-
-  /**
-   * Finds the millisecond of each change between `sinceMs` and `to` by binary search, and appends it to the settings
-   * file.
-   */
-  async #appendSettingsChanges(sinceMs: number, to: SettingsSnapshot): Promise<void> {
-    if (settingsText(to.pairs) === this.#lastSettingsText) return;
-    if (to.atMs - sinceMs > 1) {
-      const atMs = Math.floor((sinceMs + to.atMs) / 2);
-      await this.#appendSettingsChanges(sinceMs, { atMs, pairs: await this.#settingsAt(atMs) });
-      return this.#appendSettingsChanges(atMs, to);
-    }
-    this.#settingsFileEnd = await addSettings(this.target, this.start, this.#settingsFileEnd, to);
-    this.#lastSettingsText = settingsText(to.pairs);
-  }
-
-  async #settingsAt(ms: number): Promise<readonly KvPair[]> {
-    const snapshot = this.#options.storage.snapshot(composeTs(ms, 0));
-    const pairs: KvPair[] = [];
-    for (const range of persistedSettingKeyRanges) pairs.push(...(await scanAll(snapshot, range)));
-    return pairs;
-  }
-
-  async close(): Promise<void> {
-    this.copy.disconnect();
-    await this.#uploadEnded;
-    await this.copy.flush().catch(reportIfBug);
-  }
-}
-
-function settingsText(pairs: readonly KvPair[] = []): string {
-  return pairs.map(({ key, value }) => `${key}=${Buffer.from(value).toString('latin1')}`).join('\n');
-}
 
 export class LogShipper {
   readonly #options: LogShipperOptions;
   readonly #pollTask: PeriodicTask;
   #activeUpload: LogUpload | undefined;
+  #scheduledBackups: ScheduledBackups | undefined;
   #statusMessage = '';
   /** The last status before the upload failed. */
   #statusBeforeFailure: LogBackupStatus | undefined;
@@ -266,18 +65,44 @@ export class LogShipper {
   }
 
   /** Starts the binlog backup. Throws BackupError if the URL is not a usable target. */
-  async begin(url: string, keyFile: string | undefined): Promise<void> {
-    const { env, storage } = this.#options;
+  async begin(url: string, keyFile: string | undefined, wanted: BackupSchedule | undefined): Promise<void> {
+    const { env, storage, binlog, sql } = this.#options;
+    const isManaged = await sql.catalog.features.isActive('managed-backups');
+    if (wanted !== undefined && !isManaged)
+      throw new BackupError('backups cannot be scheduled before the upgrade is finished');
     const target = await openTarget(env, url, keyFile);
     const { id } = await createMarker(target, env.random);
-    const order = { target: target.url, targetId: id, keyFile, sinceMs: physicalMsOf(await storage.currentTs()) };
+    const previous = await readLogBackupTask(storage);
+    const continued = previous?.targetId === id ? previous : undefined;
+    const keptFrom = isManaged && continued === undefined ? binlog.written.file : undefined;
+    const sinceMs = physicalMsOf(await storage.currentTs());
+    const schedule = wanted === undefined ? continued?.schedule : { ...wanted, sinceMs };
+    const order = { target: target.url, targetId: id, keyFile, sinceMs, schedule };
     const stored = withoutTemporaryCredentials(url);
-    this.#temporaryAccess = stored === url ? undefined : { sinceMs: order.sinceMs, url };
-    await writeLogBackupTask(storage, order, stored.includes('?') ? stored : undefined);
+    this.#temporaryAccess = stored === url ? undefined : { sinceMs, url };
+    await writeLogBackupTask(storage, order, stored.includes('?') ? stored : undefined, keptFrom);
   }
 
-  async end(): Promise<void> {
+  /** See `Backups.stopLog`. */
+  async end(checkInterrupted?: () => void): Promise<boolean> {
+    const isComplete = await this.#drain(checkInterrupted);
     await writeLogBackupTask(this.#options.storage, undefined);
+    return isComplete;
+  }
+
+  async #drain(checkInterrupted: (() => void) | undefined): Promise<boolean> {
+    const { storage, env } = this.#options;
+    const untilMs = physicalMsOf(await storage.currentTs());
+    for (let [position, stalledMs] = [0, 0]; stalledMs < DRAIN_STALL_MS; stalledMs += DRAIN_POLL_MS) {
+      const status = await this.status();
+      if (status === undefined || status.reachedMs > untilMs) return true;
+      if (status.state === 'failing') break;
+      if (status.position !== position) [position, stalledMs] = [status.position, 0];
+      checkInterrupted?.();
+      this.#pollTask.wake();
+      await pause(env.timers, DRAIN_POLL_MS);
+    }
+    return false;
   }
 
   /** The status of this gateway's upload, or undefined if it is not the uploader. */
@@ -286,8 +111,17 @@ export class LogShipper {
       return this.#statusBeforeFailure && this.#withCurrentLag(this.#statusBeforeFailure);
     const { order, uploadedPosition: place, reachedMs, behindBytes, lacksBackup } = this.#activeUpload;
     const { file, position } = place;
-    const message = this.#statusMessage || (lacksBackup === true ? NEEDS_NEW_BACKUP : '');
-    return this.#withCurrentLag({ ...this.#initialStatus(order), file, position, reachedMs, behindBytes, message });
+    const { status: times, failure = '' } = this.#scheduledBackups ?? {};
+    const message = this.#statusMessage || (lacksBackup === true ? NEEDS_NEW_BACKUP : failure);
+    return this.#withCurrentLag({
+      ...this.#initialStatus(order),
+      ...times,
+      file,
+      position,
+      reachedMs,
+      behindBytes,
+      message,
+    });
   }
 
   #withCurrentLag(status: LogBackupStatus): LogBackupStatus {
@@ -302,7 +136,8 @@ export class LogShipper {
     if (order === undefined) return undefined;
     this.#activeUpload?.forceProgressSave();
     const known = this.localStatus ?? (await readShipperRecord(storage))?.status;
-    return this.#withCurrentLag(known?.target === order.target ? known : this.#initialStatus(order));
+    const status = known?.target === order.target ? known : this.#initialStatus(order);
+    return this.#withCurrentLag({ ...status, schedule: order.schedule });
   }
 
   #initialStatus({ target, sinceMs }: LogBackupTask): LogBackupStatus {
@@ -325,6 +160,7 @@ export class LogShipper {
       this.#statusBeforeFailure ??= this.#activeUpload === undefined ? this.#initialStatus(order) : undefined;
       this.#activeUpload ??= await LogUpload.begin(this.#options, order, await this.#open(order));
       await this.#activeUpload.uploadPendingEvents();
+      await this.#pollSchedule(this.#activeUpload);
       this.#statusMessage = '';
       this.#statusBeforeFailure = undefined;
       this.#failures = 0;
@@ -341,6 +177,22 @@ export class LogShipper {
       this.#statusBeforeFailure = last && { ...last, state: 'failing', message };
       if (this.#activeUpload?.failure !== undefined || error instanceof BackupError) await this.#stopShipping();
     }
+  }
+
+  async #pollSchedule({ order, target, start }: LogUpload): Promise<void> {
+    const { schedule, keyFile } = order;
+    if (schedule === undefined) return;
+    const { backups, logger, storage, env } = this.#options;
+    this.#scheduledBackups ??= new ScheduledBackups({
+      backups,
+      logger,
+      schedule,
+      target,
+      access: { target: await this.#urlOf(order), keyFile },
+      serverUuid: await serverUuid(storage, env.random),
+      logStart: start,
+    });
+    this.#scheduledBackups.poll(physicalMsOf(await storage.currentTs()));
   }
 
   /** Returns whether this gateway holds the uploader's lease, and acquires or renews it when that is due. */
@@ -361,15 +213,20 @@ export class LogShipper {
     return false;
   }
 
-  async #open({ target, sinceMs, keyFile }: LogBackupTask): Promise<BackupTarget> {
-    const { storage, env } = this.#options;
-    if (this.#temporaryAccess?.sinceMs === sinceMs) return openTarget(env, this.#temporaryAccess.url, keyFile);
-    return openTarget(env, (await readCredentialUrl(storage)) ?? target, keyFile);
+  async #urlOf({ target, sinceMs }: LogBackupTask): Promise<string> {
+    if (this.#temporaryAccess?.sinceMs === sinceMs) return this.#temporaryAccess.url;
+    return (await readCredentialUrl(this.#options.storage)) ?? target;
+  }
+
+  async #open(order: LogBackupTask): Promise<BackupTarget> {
+    return openTarget(this.#options.env, await this.#urlOf(order), order.keyFile);
   }
 
   async #stopShipping(): Promise<void> {
     const shipping = this.#activeUpload;
     this.#activeUpload = undefined;
     await shipping?.close();
+    await this.#scheduledBackups?.close();
+    this.#scheduledBackups = undefined;
   }
 }

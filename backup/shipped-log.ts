@@ -38,7 +38,7 @@ export function logsIn(target: BackupTarget): Promise<readonly string[]> {
   return target.list(BINLOG_FOLDER);
 }
 
-const progressFileName = (start: string): string => `${logFolder(start)}/shipped.json`;
+export const progressFileName = (start: string): string => `${logFolder(start)}/shipped.json`;
 const settingsName = (start: string): string => `${logFolder(start)}/settings`;
 
 export function readUploadProgress(target: BackupTarget, start: string): Promise<UploadProgress | undefined> {

@@ -37,6 +37,7 @@ import {
   type BackupDataFile,
   type BackupLogPosition,
   type BackupPlan,
+  COMPRESSED_FORMAT,
   EXTENDED_SCHEMA_FORMAT,
   encodeRecord,
   FORMAT,
@@ -88,6 +89,8 @@ export interface SnapshotBackupOptions extends JobControl {
   /** Requests an incremental backup, based on the newest backup taken at or before this time. */
   readonly sinceMs?: number | undefined;
   readonly maxBytesPerSecond: number;
+  /** zlib's level, or 0 for no compression. */
+  readonly compressionLevel: number;
 }
 
 interface BackupJob extends BackupSource, SnapshotBackupOptions {
@@ -152,8 +155,9 @@ async function keyRangesToBackUp(storage: Storage, ts: Ts, scope: Scope): Promis
   return ranges;
 }
 
-/** Returns the oldest format whose readers understand the tables. */
-async function requiredFormatVersion(storage: Storage, ts: Ts, scope: Scope): Promise<number> {
+/** Returns the oldest format whose readers understand the backup. */
+async function requiredFormatVersion({ storage, scope, base, compressionLevel }: BackupJob, ts: Ts): Promise<number> {
+  if (compressionLevel > 0 || base?.format === COMPRESSED_FORMAT) return COMPRESSED_FORMAT;
   if (await containsPaddedBounds(storage.snapshot(ts), scope)) return PADDED_BOUNDS_FORMAT;
   if (await containsExtendedSchema(storage.snapshot(ts), scope)) return EXTENDED_SCHEMA_FORMAT;
   return scope === undefined ? FORMAT : PARTIAL_BACKUP_FORMAT;
@@ -167,7 +171,7 @@ async function newPlan(job: BackupJob): Promise<BackupPlan> {
   const contents = await keyRangesToBackUp(storage, ts, scope);
   const regions = await cluster.regions({ start: MIN_KEY });
   const plan: BackupPlan = {
-    format: await requiredFormatVersion(storage, ts, scope),
+    format: await requiredFormatVersion(job, ts),
     serverUuid,
     ts: String(ts),
     timeMs: physicalMsOf(ts),
@@ -289,7 +293,9 @@ class SnapshotBackup {
     const base = this.#job.base && (await readBaseBackupBlocks(this.#job.target, this.#job.base, range));
     const writer = await this.#job.target.create(name);
     try {
-      const file = new BlockWriter(writer, name, base);
+      // A resumed backup keeps the format of its plan.
+      const level = this.#plan.format === COMPRESSED_FORMAT ? this.#job.compressionLevel : 0;
+      const file = new BlockWriter(writer, name, base, level);
       for (const part of rangesWithin(rangeOf(range), contents)) await this.#writeKeyRange(file, part);
       const index = await file.finish();
       await writeIndex(this.#job.target, name, index);

@@ -102,6 +102,8 @@ export const FEATURES = {
   'local-reads': 27,
   /** Stores serve LockFreeRanges, with which garbage collection skips idle regions. */
   'lock-free-ranges': 27,
+  /** The binlog backup has a replication slot and may have a schedule, and backups are compressed. */
+  'managed-backups': 28,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

@@ -200,7 +200,7 @@ export { SPILL_BLOCK_BYTES, type SpillBlock, SpillFile, SpillReader } from './sp
 export { type TemporaryFile, TemporaryFiles } from './spill/temporary-files.ts';
 export { TextBuilder } from './text-builder.ts';
 export { decodeTextFile, lineAt, NOT_UTF8, TextFileDecoder, textFileBytes } from './text-file.ts';
-export { MEGABYTE, MICROS_PER_MS, MINUTE_MS, SECOND_MS } from './units.ts';
+export { DAY_MS, MEGABYTE, MICROS_PER_MS, MINUTE_MS, SECOND_MS } from './units.ts';
 export {
   chain,
   isPromise,

@@ -21,7 +21,7 @@ import {
   databasesAt,
   gatewayRecords,
   readInternedSettings,
-  readSlots,
+  readRetainingSlots,
 } from '../sql/index.ts';
 import {
   type ChangeFeed,
@@ -91,7 +91,7 @@ export async function openLogFiles(
     settings,
     reaches: (ts) => hasHistorySince(storage, ts),
     // Only the main binlog has replication slots.
-    slots: options.name === undefined ? () => readSlots(storage) : undefined,
+    slots: options.name === undefined ? () => readRetainingSlots(storage) : undefined,
   });
 }
 

@@ -23,6 +23,8 @@ interface BackupFlags extends LoginFlags, EncryptionKeyFlags, ObjectSelectionFla
   readonly log?: boolean;
   readonly incremental?: boolean;
   readonly rateLimit?: number;
+  readonly every?: string;
+  readonly keep?: string;
 }
 
 interface RestoreFlags extends LoginFlags, EncryptionKeyFlags, ObjectSelectionFlags {
@@ -38,6 +40,16 @@ const parsePositiveNumber = integerParser(/^[1-9]\d{0,5}$/, 'a positive integer'
 
 function keyOption({ keyFile }: EncryptionKeyFlags): string {
   return keyFile === undefined ? '' : ` ENCRYPTION_KEYFILE = ${quoteShowCreateString(resolve(keyFile))}`;
+}
+
+function scheduleOption(flag: string, description: string): Option {
+  return new Option(`${flag} <duration>`, description).conflicts(['database', 'table', 'incremental', 'rateLimit']);
+}
+
+function scheduleSql({ every, keep }: BackupFlags): string {
+  const option = (name: string, value: string | undefined): string =>
+    value === undefined ? '' : ` ${name} = ${quoteShowCreateString(value)}`;
+  return option('BACKUP_INTERVAL', every) + option('RETENTION', keep);
 }
 
 function databaseOption(verb: string): Option {
@@ -83,17 +95,27 @@ export function addBackupCommands(program: Command): void {
     .addOption(tableOption('back up'))
     .option('--log', 'also back up the binlog continuously, which `restore --until` needs')
     .option('--incremental', 'write only the changes since the newest backup in the target')
+    .addOption(scheduleOption('--every', 'back up the binlog continuously, and the data at this interval, such as 6h'))
+    .addOption(
+      scheduleOption('--keep', 'like --every, but delete what is not needed to restore this far back, such as 14d'),
+    )
     .option('--key-file <file>', 'encrypt the backup with the key in this file on the server')
     .option('--rate-limit <MB/s>', 'the maximum backup speed', parsePositiveNumber)
-    .action(async (target: string | undefined, flags: BackupFlags) => {
+    .action(async (target: string | undefined, flags: BackupFlags, command: Command) => {
+      const schedule = scheduleSql(flags);
+      if (target === undefined && schedule !== '') command.error('error: --every and --keep need a target');
       if (target === undefined) return runStatements(flags, ['SHOW BACKUPS', 'SHOW BACKUP LOGS STATUS']);
       const { targetUrlForServer } = await import('./backup-targets.ts');
       const url = quoteShowCreateString(targetUrlForServer(flags, target));
       const limit = flags.rateLimit === undefined ? '' : ` RATE_LIMIT = ${flags.rateLimit} MB/SECOND`;
       const last = flags.incremental === true ? " LAST_BACKUP = 'newest'" : '';
       const copy = `BACKUP ${objectSelectionSql(flags)} TO ${url}${limit}${last}${keyOption(flags)}`;
-      if (flags.log === true && /[?&]session[-_]token=/i.test(url)) process.stderr.write(TEMPORARY_CREDENTIALS_WARNING);
-      await runStatements(flags, flags.log === true ? [`BACKUP LOGS TO ${url}${keyOption(flags)}`, copy] : [copy]);
+      if (flags.log !== true && schedule === '') return runStatements(flags, [copy]);
+      if (/[?&]session[-_]token=/i.test(url)) process.stderr.write(TEMPORARY_CREDENTIALS_WARNING);
+      await runStatements(flags, [
+        `BACKUP LOGS TO ${url}${schedule}${keyOption(flags)}`,
+        schedule === '' ? copy : 'SHOW BACKUP LOGS STATUS',
+      ]);
     });
 
   withLoginFlags(

@@ -431,7 +431,7 @@ export interface PurgeBinaryLogs extends SourceSpan {
 /** TiDB's BACKUP DATABASE and TABLE, RESTORE DATABASE and TABLE, BACKUP LOGS TO and STOP BACKUP LOGS. */
 export interface BackupStatement extends SourceSpan {
   readonly kind: 'backup';
-  readonly action: 'backup' | 'restore' | 'ship-log' | 'stop-log';
+  readonly action: 'backup' | 'restore' | 'ship-log' | 'stop-log' | 'purge';
   /** At most one of these lists has entries, and none for `DATABASE *`. Only RESTORE can give a new name. */
   readonly databases: readonly { readonly name: Identifier; readonly as: Identifier | undefined }[];
   readonly tables: readonly { readonly name: TableName; readonly as: TableName | undefined }[];

@@ -179,6 +179,7 @@ export abstract class MaintenanceParser extends ReplicationParser {
     if (this.acceptAll('STOP', 'BACKUP', 'LOGS'))
       return { kind: 'backup', action: 'stop-log', ...all, target: '', options: [], start, end: this.end };
     if (this.acceptAll('BACKUP', 'LOGS')) return this.#parseBackupScope('ship-log', all, start);
+    if (this.acceptAll('PURGE', 'BACKUPS')) return this.#parseBackupScope('purge', all, start);
     const action = this.is('RESTORE') ? 'restore' : 'backup';
     const isOfTables = this.peekIs(1, 'TABLE');
     if (!this.isAny('BACKUP', 'RESTORE') || !(isOfTables || this.peekIs(1, 'DATABASE') || this.peekIs(1, 'SCHEMA')))
@@ -196,7 +197,7 @@ export abstract class MaintenanceParser extends ReplicationParser {
     objects: Pick<BackupStatement, 'databases' | 'tables'>,
     start: number,
   ): BackupStatement {
-    this.expect(action === 'restore' ? 'FROM' : 'TO');
+    this.expect(action === 'restore' || action === 'purge' ? 'FROM' : 'TO');
     const target = this.stringText();
     const options: BackupStatement['options'][number][] = [];
     while (!this.atEnd && this.isIdentifier()) {

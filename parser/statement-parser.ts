@@ -382,6 +382,7 @@ export class StatementParser extends ProgramParser {
     if (operation !== undefined) return this.tableMaintenance(start, operation);
     if (this.accept('FLUSH')) return this.flush(start);
     if (this.is('RESET')) return this.reset(start);
+    if (this.is('PURGE') && this.peekIs(1, 'BACKUPS')) return this.backup(start);
     if (this.accept('PURGE')) return this.purge(start);
     if (this.accept('BINLOG')) return { kind: 'binlog', text: this.concatenatedStrings(), start, end: this.end };
     if (this.accept('ADMIN')) return { kind: 'admin', action: this.adminAction(), start, end: this.end };

@@ -85,7 +85,7 @@ export {
   type SecondaryBinlog,
   type XaMetadataRecord,
 } from './schema/catalog/binlog-records.ts';
-export { type BinlogSlot, readSlots } from './schema/catalog/binlog-slots.ts';
+export { BACKUP_SLOT_KEY, type BinlogSlot, readRetainingSlots } from './schema/catalog/binlog-slots.ts';
 export { databasesAt } from './schema/catalog/catalog.ts';
 export { CatalogSnapshot } from './schema/catalog/catalog-snapshot.ts';
 export type { CatalogDatabase } from './schema/catalog/databases.ts';
@@ -156,10 +156,12 @@ export { requireVariable } from './session/variables/variable-definition.ts';
 export type {
   BackupOptions,
   BackupRecord,
+  BackupSchedule,
   Backups,
   LogBackupStatus,
   ObjectName,
   ObjectRestoreOptions,
+  PurgeOptions,
   RestoredTableMapping,
   RestoreOptions,
 } from './statement/backups.ts';

@@ -20,7 +20,9 @@ async function copy(connection: Connection, target: string, seconds: number): Pr
   const beganMs = performance.now();
   let bytes = 0;
   while (performance.now() - beganMs < seconds * 1000) {
-    const [[made]] = await connection.query<RowDataPacket[]>(`BACKUP DATABASE * TO 'local://${target}'`);
+    const [[made]] = await connection.query<RowDataPacket[]>(
+      `BACKUP DATABASE * TO 'local://${target}' COMPRESSION_LEVEL = 0`,
+    );
     bytes += Number(made?.['Size']);
   }
   return (bytes * 1000) / (performance.now() - beganMs);

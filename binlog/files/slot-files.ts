@@ -12,7 +12,7 @@ const RESERVED_DISK_BYTES = 1 << 30;
 
 export interface SlotRetentionOptions extends LogDirectory {
   /** Returns the replication slots by name. */
-  readonly slots?: (() => Promise<ReadonlyMap<string, BinlogSlot>>) | undefined;
+  readonly slots?: (() => Promise<ReadonlyMap<string, Pick<BinlogSlot, 'keptFrom'>>>) | undefined;
 }
 
 export class ReplicationSlotRetention {
@@ -27,8 +27,9 @@ export class ReplicationSlotRetention {
   /** Returns the first file to keep when the caller wants to remove all files before `wanted`. */
   async firstRetainedFile(wanted: number, files: readonly ListedFile[], settings: BinlogSettings): Promise<number> {
     const { slots: read, disk, directory } = this.#options;
-    if (read === undefined || (settings.slots ?? '') === '') return wanted;
+    if (read === undefined) return wanted;
     const slots = await read();
+    if (slots.size === 0) return wanted;
     const isFull = (await disk.freeBytes(directory)) < RESERVED_DISK_BYTES;
     const maxBytes = settings.slotMaxBytes ?? DEFAULT_SLOT_RETENTION_BYTES;
     let first = wanted;

@@ -27,6 +27,8 @@ export interface BackupOptions {
   readonly keyFile?: string | undefined;
   /** The rate limit. If undefined, the backup runs as fast as the server's other work allows. */
   readonly maxBytesPerSecond?: number | undefined;
+  /** From 0 (none) to 9. */
+  readonly compressionLevel?: number | undefined;
   /** The number of files written concurrently. */
   readonly concurrency?: number | undefined;
   /** Makes the backup incremental, based on the latest backup up to this time. If undefined, it is a full backup. */
@@ -91,6 +93,17 @@ export interface BackupRecord {
   readonly message: string;
 }
 
+export interface BackupSchedule {
+  readonly intervalMs: number;
+  /** Every moment of this long a past stays restorable. If undefined, nothing is deleted. */
+  readonly retentionMs?: number | undefined;
+}
+
+export interface PurgeOptions extends Pick<BackupOptions, 'target' | 'keyFile' | 'checkInterrupted'> {
+  readonly retentionMs: number;
+  readonly isDryRun: boolean;
+}
+
 /** The status of binlog backup. */
 export interface LogBackupStatus {
   readonly target: string;
@@ -102,6 +115,10 @@ export interface LogBackupStatus {
   readonly reachedMs: number;
   readonly lagSeconds: number;
   readonly behindBytes: number;
+  readonly schedule?: BackupSchedule | undefined;
+  /** These times are known only with a schedule. */
+  readonly lastBackupMs?: number | undefined;
+  readonly nextBackupMs?: number | undefined;
   readonly message: string;
 }
 
@@ -125,10 +142,13 @@ export interface Backups {
   readonly records: readonly BackupRecord[];
   /**
    * Starts continuous binlog backup to `target`, on whichever server of the cluster can reach it. The setting survives
-   * restarts.
+   * restarts. Without `schedule`, the present one continues if the target is the same.
    */
-  shipLog(target: string, keyFile?: string): Promise<void>;
-  stopLog(): Promise<void>;
+  shipLog(target: string, keyFile?: string, schedule?: BackupSchedule): Promise<void>;
+  /** Waits for the upload of all earlier commits. Returns false if it has stopped without them. */
+  stopLog(checkInterrupted?: () => void): Promise<boolean>;
+  /** Deletes what is older than the retention needs, and returns the names of those files and folders. */
+  purge(options: PurgeOptions): Promise<readonly string[]>;
   /** Returns undefined if binlog backup is not enabled. */
   logStatus(): Promise<LogBackupStatus | undefined>;
   /** The status of binlog backup, if this server is the one that performs it. */

@@ -14,7 +14,7 @@ const [OLD, NEW] = ['11111111-2222-4333-8444-555555555555', '99999999-2222-4333-
 function harmedForms(bytes: Buffer, isRecord: boolean): readonly (readonly [Buffer, RegExp])[] {
   if (isRecord) {
     const json = bytes.toString().replace(/\n[0-9a-f]{8}\n$/, '');
-    const newer = json.replace('"format": 1', '"format": 2');
+    const newer = json.replace(/"format": \d+/, '"format": 2');
     const signed = Buffer.from(`${newer}\n${crc32(newer).toString(16).padStart(8, '0')}\n`);
     return [
       [signed, /has format 2, and this version of Shoal reads 1/],
@@ -187,7 +187,7 @@ test('a backup does not contain the password of a replication channel', async ()
     server,
     'CREATE DATABASE copied',
     "CHANGE REPLICATION SOURCE TO SOURCE_HOST = 'source', SOURCE_PASSWORD = 'hush'",
-    "BACKUP DATABASE * TO 'local:///backup'",
+    "BACKUP DATABASE * TO 'local:///backup' COMPRESSION_LEVEL = 0",
   );
   const folder = `/backup/copies/${(await disk.list('/backup/copies'))[0]}`;
   let contents = '';

@@ -22,7 +22,7 @@ test('an incremental backup writes only the changed data, and restores all data'
   await run(
     'SET SESSION cte_max_recursion_depth = 10000',
     `INSERT INTO t WITH RECURSIVE s (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM s WHERE i < ${ROWS})
-     SELECT i, REPEAT(SHA2(i, 512), 20), 0 FROM s`,
+     SELECT i, CONCAT(RANDOM_BYTES(1024), RANDOM_BYTES(1024), RANDOM_BYTES(512)), 0 FROM s`,
   );
   const changes = [
     // The first backup is a full one, because there is none before it.

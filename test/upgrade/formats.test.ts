@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import {
   FORMAT as BACKUP,
+  COMPRESSED_FORMAT,
   ENCRYPTED_FORMAT as ENCRYPTED_BACKUP,
   EXTENDED_SCHEMA_FORMAT as EXTENDED_SCHEMA_BACKUP,
   PADDED_BOUNDS_FORMAT,
@@ -50,6 +51,7 @@ const FORMATS = {
   'Partial backup': PARTIAL_BACKUP,
   'Backup with global indexes or vectors': EXTENDED_SCHEMA_BACKUP,
   'Backup with range partitions on padded strings': PADDED_BOUNDS_FORMAT,
+  'Compressed backup': COMPRESSED_FORMAT,
   'Embedded snapshot': EMBEDDED_SNAPSHOT,
   'Columnar replica files': COLUMNAR_REPLICA_FILES,
   'Table statistics': TABLE_STATISTICS,

@@ -12,6 +12,10 @@ import { scanLatest } from './range-scans.ts';
 
 const PREFIX = 'mshoal:binlog:slot:';
 const SLOT_KEY_RANGE: KeyRange = prefixRange(keyOf(PREFIX));
+/** The name of the oldest file that the binlog backup has not uploaded completely. */
+export const BACKUP_SLOT_KEY: Key = keyOf('mshoal:backup:slot');
+/** It is longer than any user name. */
+const BACKUP_SLOT_NAME = 'the binlog backup (BACKUP LOGS TO)';
 export const MAX_SLOTS = 64;
 /** The maximum length of a user name. */
 const MAX_SLOT_NAME_LENGTH = 32;
@@ -85,6 +89,13 @@ export function binlogBytesAfter({ file, position }: LogPosition, files: readonl
     0,
     left.reduce((sum, { bytes }) => sum + bytes, -read),
   );
+}
+
+/** Like `readSlots`, but includes the slot of the binlog backup. */
+export async function readRetainingSlots(storage: Storage): Promise<ReadonlyMap<string, Pick<BinlogSlot, 'keptFrom'>>> {
+  const slots = new Map<string, Pick<BinlogSlot, 'keptFrom'>>(await readSlots(storage));
+  const backup = await storage.getLatest(BACKUP_SLOT_KEY);
+  return backup === undefined ? slots : slots.set(BACKUP_SLOT_NAME, { keptFrom: Buffer.from(backup).toString() });
 }
 
 /** Returns all slots by name. */

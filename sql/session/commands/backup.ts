@@ -1,17 +1,27 @@
 /** BACKUP, RESTORE and their SHOW statements, with TiDB's syntax, columns and error numbers. */
 
-import { ExpectedError, LOGICALS_PER_MS, MEGABYTE } from '../../../base/index.ts';
+import { DAY_MS, ExpectedError, LOGICALS_PER_MS, MEGABYTE, MINUTE_MS, parseDuration } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import { type BackupStatement, quoteIdentifier } from '../../../parser/index.ts';
 import { ObjectRestore, type RestoredItem } from '../../execution/ddl/recovery/restored-objects.ts';
-import type { BackupRecord, Backups, LogBackupStatus, ObjectName, RestoreOptions } from '../../statement/backups.ts';
+import type {
+  BackupOptions,
+  BackupRecord,
+  BackupSchedule,
+  Backups,
+  LogBackupStatus,
+  ObjectName,
+  RestoreOptions,
+} from '../../statement/backups.ts';
 import { givenOrCurrentDatabase } from '../../statement/default-database.ts';
 import type { Session } from '../state/session.ts';
 import { StatementRun } from '../state/statement-run.ts';
 import type { CommandResult } from './command.ts';
+import { addWarning } from './rows.ts';
 
 const KEY_FILE = 'encryption_keyfile';
 const MAX_CONCURRENCY = 64;
+const MAX_DURATION_MS = 36_500 * DAY_MS;
 /** TiDB options that are ignored, because their effect is either the default or harmless to omit. */
 const IGNORED_OPTIONS: ReadonlySet<string> = new Set(['checksum', 'send_credentials_to_tikv', 'ignore_stats']);
 
@@ -45,11 +55,48 @@ async function keyFileOf(session: Session, { options }: BackupStatement): Promis
   return String(given.value);
 }
 
-function positiveNumberOption(options: Options, name: string, max: number): number | undefined {
+function numberOption(options: Options, name: string, min: number, max: number): number | undefined {
   const value = options.get(name);
   if (value === undefined) return undefined;
-  if (typeof value !== 'number' || value < 1 || value > max) throw sqlErrors.wrongValue(name.toUpperCase(), `${value}`);
+  if (typeof value !== 'number' || value < min || value > max)
+    throw sqlErrors.wrongValue(name.toUpperCase(), `${value}`);
   return value;
+}
+
+/** Parses a duration of at least a minute, such as '90m', '12h' or '14d'. */
+function durationOption(options: Options, name: string): number | undefined {
+  if (!options.has(name)) return undefined;
+  const text = String(options.get(name));
+  const ms = parseDuration(text.replace(/^(\d+)d/, (_, days: string) => `${24 * Number(days)}h`)) ?? 0;
+  if (ms < MINUTE_MS || ms > MAX_DURATION_MS) throw sqlErrors.wrongValue(name.toUpperCase(), text);
+  return ms;
+}
+
+function scheduleOf(statement: BackupStatement): BackupSchedule | undefined {
+  const options = optionsOf(statement, 'backup_interval', 'retention');
+  const retentionMs = durationOption(options, 'retention');
+  const intervalMs = durationOption(options, 'backup_interval') ?? (retentionMs && Math.min(DAY_MS, retentionMs));
+  return intervalMs === undefined ? undefined : { intervalMs, retentionMs };
+}
+
+async function purgeBackups(
+  backups: Backups,
+  statement: BackupStatement,
+  common: BackupOptions,
+): Promise<CommandResult> {
+  const options = optionsOf(statement, 'retention', 'dry_run');
+  const retentionMs = durationOption(options, 'retention');
+  if (retentionMs === undefined) throw sqlErrors.backupFailed("PURGE BACKUPS needs a window, as in RETENTION = '14d'");
+  const isDryRun = numberOption(options, 'dry_run', 0, 1) === 1;
+  const names = await withSqlError(() => backups.purge({ ...common, retentionMs, isDryRun }), sqlErrors.backupFailed);
+  const rows = `JSON_TABLE(${literal(JSON.stringify(names))}, '$[*]' COLUMNS (Name VARCHAR(255) PATH '$'))`;
+  return { query: `SELECT Name, '${isDryRun ? 'NO' : 'YES'}' AS Deleted FROM ${rows} AS expired` };
+}
+
+async function stopLogBackup(session: Session, backups: Backups): Promise<undefined> {
+  const isComplete = await withSqlError(() => backups.stopLog(() => session.checkKilled()), sqlErrors.backupFailed);
+  if (!isComplete)
+    addWarning(session, sqlErrors.backupFailed('the upload was failing, so the target may lack the latest commits'));
 }
 
 export async function runBackup(session: Session, statement: BackupStatement): Promise<CommandResult | undefined> {
@@ -70,29 +117,32 @@ export async function runBackup(session: Session, statement: BackupStatement): P
     checkInterrupted: () => session.checkKilled(),
   };
   switch (action) {
-    case 'ship-log':
-      optionsOf(statement);
-      await withSqlError(() => backups.shipLog(target, keyFile), sqlErrors.backupFailed);
+    case 'ship-log': {
+      const schedule = scheduleOf(statement);
+      await withSqlError(() => backups.shipLog(target, keyFile, schedule), sqlErrors.backupFailed);
       return undefined;
+    }
     case 'stop-log':
-      await withSqlError(() => backups.stopLog(), sqlErrors.backupFailed);
-      return undefined;
+      return stopLogBackup(session, backups);
+    case 'purge':
+      return purgeBackups(backups, statement, common);
     case 'backup': {
-      const options = optionsOf(statement, 'rate_limit', 'concurrency', 'last_backup');
-      const rate = positiveNumberOption(options, 'rate_limit', MEGABYTE);
+      const options = optionsOf(statement, 'rate_limit', 'concurrency', 'last_backup', 'compression_level');
+      const compressionLevel = numberOption(options, 'compression_level', 0, 9);
+      const rate = numberOption(options, 'rate_limit', 1, MEGABYTE);
       const maxBytesPerSecond = rate === undefined ? undefined : rate * MEGABYTE;
-      const concurrency = positiveNumberOption(options, 'concurrency', MAX_CONCURRENCY);
+      const concurrency = numberOption(options, 'concurrency', 1, MAX_CONCURRENCY);
       const sinceMs = await lastBackupOption(session, options);
       for (const name of objects ?? []) requireBackupableObject(session, name);
       const made = await withSqlError(
-        () => backups.backUp({ ...common, objects, maxBytesPerSecond, concurrency, sinceMs }),
+        () => backups.backUp({ ...common, objects, maxBytesPerSecond, concurrency, sinceMs, compressionLevel }),
         sqlErrors.backupFailed,
       );
       return { query: `SELECT ${backupResultSelectList(made)}` };
     }
     case 'restore': {
       const options = optionsOf(statement, 'concurrency', 'restored_ts', 'restored_gtid', 'backup_ts');
-      const concurrency = positiveNumberOption(options, 'concurrency', MAX_CONCURRENCY);
+      const concurrency = numberOption(options, 'concurrency', 1, MAX_CONCURRENCY);
       const until = await restorePointOf(session, options);
       const backupTs = options.get('backup_ts');
       const backupMs = backupTs === undefined ? undefined : (await timestampOption(session, String(backupTs))).timeMs;
@@ -206,6 +256,10 @@ function time(ms: number | undefined): string {
   return ms === undefined ? 'NULL' : `FROM_UNIXTIME(${Math.floor(ms / 1000)})`;
 }
 
+function seconds(ms: number | undefined): string {
+  return ms === undefined ? 'NULL' : String(Math.round(ms / 1000));
+}
+
 function selectListSql(values: Readonly<Record<string, string>>): string {
   return Object.entries(values)
     .map(([name, value]) => `${value} AS ${quoteIdentifier(name)}`)
@@ -246,6 +300,10 @@ function logStatusSelectList(status: Partial<LogBackupStatus>, skewMs: number): 
     Lag_seconds: String(status.lagSeconds ?? 0),
     Lag_bytes: String(status.behindBytes ?? 0),
     Message: literal(status.message ?? ''),
+    Interval_seconds: seconds(status.schedule?.intervalMs),
+    Retention_seconds: seconds(status.schedule?.retentionMs),
+    Last_backup: time(status.lastBackupMs && status.lastBackupMs - skewMs),
+    Next_backup: time(status.nextBackupMs && status.nextBackupMs - skewMs),
   });
 }
 

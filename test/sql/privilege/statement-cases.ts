@@ -885,6 +885,14 @@ const SERVER: readonly StatementCase[] = [
     onlyHere: true,
   },
   {
+    kind: 'backup',
+    sql: "PURGE BACKUPS FROM 'local:///backups' RETENTION = '1d'",
+    needs: ['BACKUP_ADMIN ON *.*'],
+    refusal: globally('SUPER or BACKUP_ADMIN'),
+    missing: 1235,
+    onlyHere: true,
+  },
+  {
     kind: 'flashback-table',
     sql: 'FLASHBACK TABLE d.t TO u',
     before: ['TRUNCATE TABLE d.t'],

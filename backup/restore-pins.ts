@@ -1,0 +1,51 @@
+/**
+ * A running restore keeps a file in the target, and nothing is deleted while there is one. Without it, as on read-only
+ * storage, a restore fails if its backup leaves the retention window meanwhile.
+ */
+
+import { type Env, MINUTE_MS, PeriodicTask } from '../base/index.ts';
+import { encodeRecord, FORMAT, readRecord } from './layout.ts';
+import { BackupError, type BackupTarget, ignoreBackupError } from './target.ts';
+
+const PIN_NAME = /^RESTORE\.[0-9a-f]+$/;
+const RENEW_MS = 5 * MINUTE_MS;
+/** The difference between the clocks of two clusters must be well below this. */
+const EXPIRY_MS = 60 * MINUTE_MS;
+
+interface RestorePin {
+  readonly format: number;
+  readonly untilMs: number;
+}
+
+export async function whilePinned<T>(
+  { clock, timers, random }: Pick<Env, 'clock' | 'timers' | 'random'>,
+  target: BackupTarget,
+  restore: () => Promise<T>,
+): Promise<T> {
+  const name = `RESTORE.${Buffer.from(random.bytes(8)).toString('hex')}`;
+  const renew = (): Promise<void> =>
+    target
+      .put(name, encodeRecord({ format: FORMAT, untilMs: clock.nowMs() + EXPIRY_MS } satisfies RestorePin))
+      .catch(ignoreBackupError);
+  await renew();
+  const renewals = new PeriodicTask({ timers, intervalMs: RENEW_MS, round: renew });
+  renewals.start();
+  try {
+    return await restore();
+  } finally {
+    renewals.close();
+    await renewals.untilIdle();
+    await target.remove(name).catch(ignoreBackupError);
+  }
+}
+
+/** Throws BackupError if a restore is running, and removes the files of those that have crashed. */
+export async function requireNoRestore(target: BackupTarget, nowMs: number): Promise<void> {
+  for (const name of await target.list('')) {
+    const pin = PIN_NAME.test(name) ? await readRecord<RestorePin>(target, name) : undefined;
+    if (pin === undefined) continue;
+    if (pin.untilMs > nowMs)
+      throw new BackupError(`a restore is reading ${target.url}, so old backups cannot be deleted until it ends`);
+    await target.remove(name);
+  }
+}
