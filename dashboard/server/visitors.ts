@@ -8,7 +8,6 @@
  */
 
 import { createHash, timingSafeEqual } from 'node:crypto';
-import { TLSSocket } from 'node:tls';
 import type { HttpBindings } from '@hono/node-server';
 import { getConnInfo } from '@hono/node-server/conninfo';
 import type { Context } from 'hono';
@@ -50,7 +49,7 @@ export function addressOf(context: Context): string {
 
 /** The URL and the headers come from the client, so only the socket can tell. */
 export function isEncrypted(context: Context): boolean {
-  return (context.env as HttpBindings).incoming.socket instanceof TLSSocket;
+  return 'encrypted' in (context.env as HttpBindings).incoming.socket;
 }
 
 /** Returns whether the request has a loopback Host header and did not pass through a proxy. */
