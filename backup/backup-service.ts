@@ -137,7 +137,7 @@ export class BackupService implements Backups {
       const items = await findExpired(target, await serverUuid(storage, env.random), cutoffMs);
       const check = (): Promise<void> => {
         checkInterrupted();
-        return requireNoRestore(target, env.clock.nowMs());
+        return requireNoRestore(target, this.#context.clock.nowMs());
       };
       if (!isDryRun) await deleteExpired(target, items, check);
       return items.map(({ name }) => name);
@@ -173,7 +173,7 @@ export class BackupService implements Backups {
         if (Number(row?.['isOurs']) !== 1)
           throw new BackupError('a restore is running on another server of the cluster: wait until it ends');
         await requireMarker(target);
-        return whilePinned(place, target, async () => {
+        return whilePinned({ ...place, clusterClock: place.clock }, target, async () => {
           const manifest = await chooseBackup(target, options, scope);
           const log = options.until && (await binlogToReplay(target, manifest, options.until));
           // All warnings of a restore go to the client and the log, and SHOW RESTORES keeps the first.

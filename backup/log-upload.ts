@@ -11,7 +11,7 @@ import {
   type SqlLayer,
   scanAll,
 } from '../sql/index.ts';
-import { type Storage } from '../tikv-lite/index.ts';
+import type { Storage } from '../tikv-lite/index.ts';
 import { lacksBackupSinceFork, markAbandonedLogs } from './forked-logs.ts';
 import { manifestsIn } from './layout.ts';
 import { advanceBackupSlot, type LogBackupTask } from './log-record.ts';

@@ -3,7 +3,7 @@
  * storage, a restore fails if its backup leaves the retention window meanwhile.
  */
 
-import { type Env, MINUTE_MS, PeriodicTask } from '../base/index.ts';
+import { type Clock, type Env, MINUTE_MS, PeriodicTask } from '../base/index.ts';
 import { encodeRecord, FORMAT, readRecord } from './layout.ts';
 import { BackupError, type BackupTarget, ignoreBackupError } from './target.ts';
 
@@ -18,14 +18,14 @@ interface RestorePin {
 }
 
 export async function whilePinned<T>(
-  { clock, timers, random }: Pick<Env, 'clock' | 'timers' | 'random'>,
+  { clusterClock, timers, random }: Pick<Env, 'timers' | 'random'> & { readonly clusterClock: Pick<Clock, 'nowMs'> },
   target: BackupTarget,
   restore: () => Promise<T>,
 ): Promise<T> {
   const name = `RESTORE.${Buffer.from(random.bytes(8)).toString('hex')}`;
   const renew = (): Promise<void> =>
     target
-      .put(name, encodeRecord({ format: FORMAT, untilMs: clock.nowMs() + EXPIRY_MS } satisfies RestorePin))
+      .put(name, encodeRecord({ format: FORMAT, untilMs: clusterClock.nowMs() + EXPIRY_MS } satisfies RestorePin))
       .catch(ignoreBackupError);
   await renew();
   const renewals = new PeriodicTask({ timers, intervalMs: RENEW_MS, round: renew });

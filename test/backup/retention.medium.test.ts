@@ -58,7 +58,10 @@ test('a purge keeps the window, its base, and the backups of others, and survive
     [3, 2].map((at) => `${folderOf(before[at]!)} NO`),
   );
   assert.equal(listed.filter((name) => name.includes('binlog.')).length, 4);
-  assert.match(await whilePinned(realEnv, target, () => refusal(source, PURGE)), /a restore is reading/);
+  assert.match(
+    await whilePinned({ ...realEnv, clusterClock: realEnv.clock }, target, () => refusal(source, PURGE)),
+    /a restore is reading/,
+  );
   assert.deepEqual(await source.rows(`${PURGE} DRY_RUN = 1`), listed);
 
   const remove = disk.remove.bind(disk);

@@ -119,6 +119,7 @@ export async function backUpLate({ sql, storage, pd, machine }: ClientContext, n
     target,
     {
       concurrency: 1,
+      compressionLevel: 0,
       maxBytesPerSecond: Number.POSITIVE_INFINITY,
       checkInterrupted: () => undefined,
       progress: () => undefined,
