@@ -151,8 +151,13 @@ export class PlanCache {
     statement: CachedStatement,
   ): void {
     if (statement.memoryBytes > this.#limitBytes / 4) return;
+    // A leading spread would give each entry a hidden class of its own, which slows down lookups among many plans.
     const entry: Entry = {
-      ...statement,
+      plan: statement.plan,
+      kind: statement.kind,
+      counter: statement.counter,
+      ignore: statement.ignore,
+      memoryBytes: statement.memoryBytes,
       skeleton: key.skeleton,
       settings,
       dependencies: statement.plan.dependencies,

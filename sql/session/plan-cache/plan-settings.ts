@@ -87,7 +87,17 @@ export class PlanSettingsPool {
     const key = JSON.stringify([database, countFoundRows, collationConnection.name, values, prepared, bindings]);
     let settings = this.#internedSettings.get(key);
     if (settings === undefined) {
-      settings = { ...fields, id: ++this.#lastId, variables };
+      settings = {
+        database,
+        countFoundRows,
+        sqlMode: fields.sqlMode,
+        collationConnection,
+        prepared,
+        sessionBindings,
+        globalBindings,
+        id: ++this.#lastId,
+        variables,
+      };
       this.#internedSettings.set(key, settings);
     }
     return settings;
