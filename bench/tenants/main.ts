@@ -1,9 +1,9 @@
 /**
- * `npm run bench -- tenants [--json] [--databases 1000] [--rounds 4] [--round-ms 1000] [--only WORD]`
+ * `npm run bench -- tenants [--json] [--databases 1000] [--rounds 3] [--round-ms 1000] [--only WORD]`
  *
  * Compares the CPU time of an operation on a server with many tenants and on one with ten. Each tenant has a database
- * with ten tables, and an account. The operations go to all tenants in turn, and the two servers alternate. The first
- * rounds are a warm-up. The exit code is 1 if a ratio is above the limit.
+ * with ten tables, and an account. The operations go to all tenants in turn, and the two servers alternate after a
+ * warm-up. The exit code is 1 if a ratio is above the limit.
  */
 
 import { parseArgs } from 'node:util';
@@ -17,7 +17,6 @@ import { OPERATIONS, type Operation, openTenants, type Tenant } from './workload
 
 const FEW_DATABASES = 10;
 const MAX_RATIO = 1.5;
-const WARM_UP_ROUNDS = 2;
 const CPU_POLL_MS = 50;
 
 interface Side {
@@ -41,14 +40,17 @@ async function withSide<T>(databases: number, connections: number, work: (side: 
   }
 }
 
+function runNext(side: Side, operation: Operation): Promise<unknown> {
+  return operation(side.tenants[side.turn % side.tenants.length] as Tenant, side.turn++);
+}
+
 /** Returns the microseconds per operation. A round lasts until the server has used `roundMs` of CPU time. */
 async function runRound(side: Side, operation: Operation, roundMs: number): Promise<number> {
-  const { target, tenants, turn: firstTurn } = side;
+  const { target, turn: firstTurn } = side;
   const cpuNow = (): number => defined(cpuMicros(target.pid), '/proc has the CPU time of the server');
   const before = cpuNow();
   while (cpuNow() - before < roundMs * 1000) {
-    for (const endMs = performance.now() + CPU_POLL_MS; performance.now() < endMs; side.turn++)
-      await operation(tenants[side.turn % tenants.length] as Tenant, side.turn);
+    for (const endMs = performance.now() + CPU_POLL_MS; performance.now() < endMs; ) await runNext(side, operation);
   }
   return (cpuNow() - before) / (side.turn - firstTurn);
 }
@@ -59,7 +61,7 @@ export async function runTenants(argv: readonly string[]): Promise<number> {
     options: {
       json: { type: 'boolean', default: false },
       databases: { type: 'string', default: '1000' },
-      rounds: { type: 'string', default: '4' },
+      rounds: { type: 'string', default: '3' },
       'round-ms': { type: 'string', default: '1000' },
       only: { type: 'string', default: '' },
     },
@@ -67,11 +69,15 @@ export async function runTenants(argv: readonly string[]): Promise<number> {
   const [databases, roundMs] = [Number(flags.databases), Number(flags['round-ms'])];
   const results: { name: string; fewMicros: number; manyMicros: number; ratio: number }[] = [];
   const compare = async (few: Side, many: Side): Promise<void> => {
-    for (const [name, operation] of Object.entries(OPERATIONS).filter(([name]) => name.includes(flags.only))) {
+    for (const [name, { operation, warmUpsPerTenant }] of Object.entries(OPERATIONS).filter(([name]) =>
+      name.includes(flags.only),
+    )) {
+      for (const side of [few, many])
+        for (let i = 0; i < warmUpsPerTenant * databases; i++) await runNext(side, operation);
       const rounds: { few: number; many: number }[] = [];
-      while (rounds.length < WARM_UP_ROUNDS + Number(flags.rounds))
+      while (rounds.length < Number(flags.rounds))
         rounds.push({ few: await runRound(few, operation, roundMs), many: await runRound(many, operation, roundMs) });
-      const costOn = (side: 'few' | 'many'): number => median(rounds.slice(WARM_UP_ROUNDS).map((round) => round[side]));
+      const costOn = (side: 'few' | 'many'): number => median(rounds.map((round) => round[side]));
       const [fewMicros, manyMicros] = [costOn('few'), costOn('many')];
       const ratio = manyMicros / fewMicros;
       results.push({ name, fewMicros, manyMicros, ratio });

@@ -57,15 +57,26 @@ const MIGRATION = [
   'DROP TABLE old',
 ];
 
-export const OPERATIONS: Readonly<Record<string, Operation>> = {
-  'point select': ({ connection }) => connection.query('SELECT name FROM users WHERE id = 1'),
-  join,
-  login: async ({ login }) => (await createConnection(login)).end(),
-  'six DDL statements': async ({ connection }) => {
-    for (const sql of MIGRATION) await connection.query(sql);
-  },
-  'join during DDL': async (tenant, turn) => {
-    if (turn % QUERIES_PER_DDL === 0) await tenant.connection.query(`ALTER TABLE t0 COMMENT '${turn}'`);
-    await join(tenant, turn);
-  },
+const pointSelect: Operation = ({ connection }) => connection.query('SELECT name FROM users WHERE id = 1');
+
+const logIn: Operation = async ({ login }) => (await createConnection(login)).end();
+
+const migrate: Operation = async ({ connection }) => {
+  for (const sql of MIGRATION) await connection.query(sql);
+};
+
+const joinDuringDdl: Operation = async (tenant, turn) => {
+  if (turn % QUERIES_PER_DDL === 0) await tenant.connection.query(`ALTER TABLE t0 COMMENT '${turn}'`);
+  await join(tenant, turn);
+};
+
+/** A query is warm once every tenant has its plan. The other operations need only the JIT compiler to warm up. */
+export const OPERATIONS: Readonly<
+  Record<string, { readonly operation: Operation; readonly warmUpsPerTenant: number }>
+> = {
+  'point select': { operation: pointSelect, warmUpsPerTenant: 8 },
+  join: { operation: join, warmUpsPerTenant: 8 },
+  login: { operation: logIn, warmUpsPerTenant: 1 },
+  'six DDL statements': { operation: migrate, warmUpsPerTenant: 0.25 },
+  'join during DDL': { operation: joinDuringDdl, warmUpsPerTenant: 4 },
 };
