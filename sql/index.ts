@@ -88,7 +88,6 @@ export {
 export { BACKUP_SLOT_KEY, type BinlogSlot, readRetainingSlots } from './schema/catalog/binlog-slots.ts';
 export { databasesAt } from './schema/catalog/catalog.ts';
 export { CatalogSnapshot } from './schema/catalog/catalog-snapshot.ts';
-export type { CatalogDatabase } from './schema/catalog/databases.ts';
 export type { BinlogRewrite, DdlJob } from './schema/catalog/ddl-job.ts';
 export { readActiveVersion } from './schema/catalog/feature-record.ts';
 export {
@@ -119,6 +118,7 @@ export {
 export { gatewayRecords } from './schema/catalog/schema-records.ts';
 export { sideLogUuid } from './schema/catalog/side-logs.ts';
 export { hasShoalData, hasTidbData } from './schema/catalog/tidb-data.ts';
+export type { CatalogDatabase } from './schema/catalog/versions/databases.ts';
 export { currentContents } from './schema/current-contents.ts';
 export { hasTimeZoneDependentRules } from './schema/table/zone-dependence.ts';
 export { type SkewedPeriod, whyTimeIsUnreliable } from './session/cluster/clock-history.ts';

@@ -6,9 +6,9 @@
 import { lacksSpatialEntries, type TableInfo } from '../../engine/index.ts';
 import { quoteQualified } from '../../parser/index.ts';
 import type { Catalog } from '../schema/catalog/catalog.ts';
-import { tablesOf } from '../schema/catalog/databases.ts';
 import { UNION_OPTION } from '../schema/catalog/merged-tables.ts';
-import { SchemaIndex } from '../schema/catalog/schema-index.ts';
+import { tablesOf } from '../schema/catalog/versions/databases.ts';
+import { SchemaIndex } from '../schema/catalog/versions/schema-index.ts';
 import type { ClientSession } from '../session/dispatch/client-session.ts';
 import { openInternalSession, resultOf } from '../session/dispatch/internal-session.ts';
 import type { SqlSessionFactory } from '../session/dispatch/session-factory.ts';

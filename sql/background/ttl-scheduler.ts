@@ -8,10 +8,10 @@ import { type Logger, PeriodicTask, pause, reportIfBug, Task } from '../../base/
 import { SqlError, stableTableId, type TableInfo } from '../../engine/index.ts';
 import type { Catalog } from '../schema/catalog/catalog.ts';
 import type { CatalogSnapshot } from '../schema/catalog/catalog-snapshot.ts';
-import { changedObjects, tablesOf } from '../schema/catalog/databases.ts';
 import { isSameLease } from '../schema/catalog/job-lease.ts';
 import { inTransaction } from '../schema/catalog/metadata-transaction.ts';
 import { isActive, isFractional, ttlOf } from '../schema/catalog/table-ttl.ts';
+import { changedObjects, tablesOf } from '../schema/catalog/versions/databases.ts';
 import type { ClientSession } from '../session/dispatch/client-session.ts';
 import { openInternalSession } from '../session/dispatch/internal-session.ts';
 import type { SqlSessionFactory } from '../session/dispatch/session-factory.ts';

@@ -243,7 +243,7 @@ export interface ExecutablePlan {
   execute(context: StatementContext): ValueOrPromise<StatementOutcome>;
 }
 
-/** The definitions that the planner has looked up for a plan. See `schema/catalog/plan-schema.ts`. */
+/** The definitions that the planner has looked up for a plan. See `schema/catalog/versions/plan-schema.ts`. */
 export interface PlanDependencies {
   /** Returns whether the plan belongs to this planner and is valid for its latest schema. */
   areCurrent(planner: object): boolean;

@@ -10,10 +10,10 @@ import {
   type TableInfo,
 } from '../../../engine/index.ts';
 import type { SchemaEdit } from '../../schema/catalog/catalog.ts';
-import { tablesOf } from '../../schema/catalog/databases.ts';
-import { qualifiedNameKey, SchemaIndex } from '../../schema/catalog/schema-index.ts';
 import { ttlOf } from '../../schema/catalog/table-ttl.ts';
 import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
+import { tablesOf } from '../../schema/catalog/versions/databases.ts';
+import { qualifiedNameKey, SchemaIndex } from '../../schema/catalog/versions/schema-index.ts';
 import { inlineStorageBytes } from '../../schema/partition/mysql-format.ts';
 import { namedOffsets } from '../../schema/table/foreign-keys.ts';
 import { checksForeignKeys } from '../../schema/table/write-session.ts';

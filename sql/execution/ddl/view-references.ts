@@ -5,8 +5,8 @@ import type { TableInfo } from '../../../engine/index.ts';
 import { nodesOfKind, parse, type QueryExpression, treeNodes } from '../../../parser/index.ts';
 import { viewDatabase } from '../../planning/binder/bind-view.ts';
 import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
-import { type InDatabase, tablesOf } from '../../schema/catalog/databases.ts';
-import { qualifiedNameKey, SchemaIndex } from '../../schema/catalog/schema-index.ts';
+import { type InDatabase, tablesOf } from '../../schema/catalog/versions/databases.ts';
+import { qualifiedNameKey, SchemaIndex } from '../../schema/catalog/versions/schema-index.ts';
 import { findNamed, type QualifiedName } from './ddl-context.ts';
 
 /** The maximum nesting depth of views. A deeper view counts as invalid. */

@@ -16,7 +16,7 @@ import {
   SpillableRowBuffer,
 } from '../../../engine/index.ts';
 import { type PhysicalPlan, physicalChildren } from '../../planning/plan/physical-plan.ts';
-import { historicalSnapshotOf } from '../../schema/catalog/past-schema.ts';
+import { historicalSnapshotOf } from '../../schema/catalog/versions/past-schema.ts';
 import { partitionFunction } from '../../schema/partition/partition-function.ts';
 
 export type Row = Datum[];

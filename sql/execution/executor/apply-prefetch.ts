@@ -16,7 +16,7 @@ import {
   type PhysicalScan,
   physicalChildren,
 } from '../../planning/plan/physical-plan.ts';
-import { historicalSnapshotOf } from '../../schema/catalog/past-schema.ts';
+import { historicalSnapshotOf } from '../../schema/catalog/versions/past-schema.ts';
 import { LOCK_BATCH_ROWS, MIN_ROWS_AHEAD, UNBATCHED_ROWS_AFTER_FAILURE } from '../../schema/table/lock-ahead.ts';
 import { tableCodec } from '../../schema/table/table-codec.ts';
 import type { ExecutionContext } from './execution-context.ts';

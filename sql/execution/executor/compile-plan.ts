@@ -44,7 +44,7 @@ import type {
   PhysicalScan,
 } from '../../planning/plan/physical-plan.ts';
 import { typesOf } from '../../planning/plan/plan-walk.ts';
-import { historicalSnapshotOf } from '../../schema/catalog/past-schema.ts';
+import { historicalSnapshotOf } from '../../schema/catalog/versions/past-schema.ts';
 import { compileApplyPrefetch } from './apply-prefetch.ts';
 import { compileConstantFilter } from './constant-filter.ts';
 import { compileTableRowCount } from './counted-rows.ts';

@@ -13,7 +13,7 @@ import type { Reader, Transaction } from '../../../tikv-lite/index.ts';
 import type { PreparedPlan } from '../../planning/binder/prepare-query.ts';
 import type { CteDefinition } from '../../planning/plan/logical-plan.ts';
 import { type PhysicalPlan, type PhysicalVirtualScan, physicalChildren } from '../../planning/plan/physical-plan.ts';
-import { historicalSnapshotOf } from '../../schema/catalog/past-schema.ts';
+import { historicalSnapshotOf } from '../../schema/catalog/versions/past-schema.ts';
 import type { ColumnFilter } from '../../schema/catalog/virtual-schema.ts';
 import { LockingReader } from '../../schema/table/locking-reader.ts';
 import { StatementLocks } from '../../schema/table/statement-locks.ts';

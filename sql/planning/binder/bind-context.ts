@@ -23,8 +23,8 @@ import type * as ast from '../../../parser/index.ts';
 import type { QueryExpression, Select } from '../../../parser/index.ts';
 import type { CoprocessorAbilities } from '../../../tikv-lite/index.ts';
 import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
-import { type HistoricalSchema, historicalSnapshotOf } from '../../schema/catalog/past-schema.ts';
 import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
+import { type HistoricalSchema, historicalSnapshotOf } from '../../schema/catalog/versions/past-schema.ts';
 import type { TableEstimates } from '../../schema/statistics/table-estimates.ts';
 import {
   type PrivilegeRequirement,

@@ -7,8 +7,8 @@ import { type Expression, sqlErrors, type TableInfo } from '../../../engine/inde
 import type * as ast from '../../../parser/index.ts';
 import { plainColumn } from '../../../parser/index.ts';
 import { rejectMergeTable } from '../../schema/catalog/merged-tables.ts';
-import type { HistoricalSchema } from '../../schema/catalog/past-schema.ts';
 import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
+import type { HistoricalSchema } from '../../schema/catalog/versions/past-schema.ts';
 import { missingTable } from '../../schema/catalog/virtual-schema.ts';
 import { arrayExpressionText } from '../../schema/table/array-index.ts';
 import { type CompatibilityHost, reportIgnored } from '../../statement/compatibility.ts';

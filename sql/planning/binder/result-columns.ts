@@ -1,7 +1,7 @@
 /** Builds the protocol metadata of result columns: names, origins and key flags. */
 
 import { type ColumnInfo, type FieldType, generatesIds, isVector, type TableInfo } from '../../../engine/index.ts';
-import { historicalSnapshotOf } from '../../schema/catalog/past-schema.ts';
+import { historicalSnapshotOf } from '../../schema/catalog/versions/past-schema.ts';
 import { inVectorFormat, type ResultColumn } from '../../statement/result.ts';
 import type { PlanEnvironment } from './bind-context.ts';
 import type { OutputColumn } from './block.ts';

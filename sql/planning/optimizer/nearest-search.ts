@@ -13,7 +13,7 @@ import {
   type IndexMetric,
   isVectorIndex,
 } from '../../../engine/index.ts';
-import { historicalSnapshotOf } from '../../schema/catalog/past-schema.ts';
+import { historicalSnapshotOf } from '../../schema/catalog/versions/past-schema.ts';
 import {
   argumentsOf,
   columnUids,

@@ -17,7 +17,6 @@ import { type Reader, rangeContains } from '../../../tikv-lite/index.ts';
 import type { ObjectName } from '../../statement/backups.ts';
 import { programKey as nameKey, type ProgramInfo } from '../../statement/program-info.ts';
 import type { SchemaEdit } from './catalog.ts';
-import type { CatalogDatabase } from './databases.ts';
 import type { DdlJob, JobWork } from './ddl-job.ts';
 import { parseCounter } from './id-allocator.ts';
 import { decodeRecord, encodeRecord, readRecords } from './json-records.ts';
@@ -38,6 +37,7 @@ import {
   tableKey,
 } from './meta-keys.ts';
 import { readDatabases } from './schema-loader.ts';
+import type { CatalogDatabase } from './versions/databases.ts';
 
 function rangeOfKey(key: Key): KeyRange {
   return { start: key, end: nextKey(key) };

@@ -7,8 +7,15 @@
 import type { Ts } from '../../../base/index.ts';
 import { type ForeignKeyInfo, physicalIds, sqlErrors, stableTableId, type TableInfo } from '../../../engine/index.ts';
 import { type ProgramInfo, type ProgramKind, programKey } from '../../statement/program-info.ts';
-import { type CatalogDatabase, type Databases, type InDatabase, programsOf, tablesOf, withTable } from './databases.ts';
-import { type IndexEntries, qualifiedNameKey, SchemaIndex } from './schema-index.ts';
+import {
+  type CatalogDatabase,
+  type Databases,
+  type InDatabase,
+  programsOf,
+  tablesOf,
+  withTable,
+} from './versions/databases.ts';
+import { type IndexEntries, qualifiedNameKey, SchemaIndex } from './versions/schema-index.ts';
 import type { VirtualSchema, VirtualTable } from './virtual-schema.ts';
 
 /** A foreign key seen from the table it refers to. */

@@ -30,15 +30,6 @@ import { type ClusterView, type Storage, type Transaction, TransactionError } fr
 import { programKey as nameKey, type ProgramInfo } from '../../statement/program-info.ts';
 import { SchemaLeaseStorage } from './bounded-storage.ts';
 import { CatalogSnapshot } from './catalog-snapshot.ts';
-import {
-  type ChangedObjects,
-  changedObjects,
-  type Databases,
-  tablesOf,
-  withDatabase,
-  withProgram,
-  withTable,
-} from './databases.ts';
 import type { DdlJob } from './ddl-job.ts';
 import { DiscardedRanges, recordDiscarded } from './discarded-ranges.ts';
 import { ExplicitLockManager } from './explicit-locks.ts';
@@ -78,6 +69,15 @@ import type { SchemaSync } from './schema-sync.ts';
 import { ServerLocks } from './server-locks.ts';
 import { TableStatistics } from './table-statistics.ts';
 import { UnfinishedChanges } from './unfinished-changes.ts';
+import {
+  type ChangedObjects,
+  changedObjects,
+  type Databases,
+  tablesOf,
+  withDatabase,
+  withProgram,
+  withTable,
+} from './versions/databases.ts';
 import type { VirtualSchema } from './virtual-schema.ts';
 import { isHeldByXa } from './xa-records.ts';
 

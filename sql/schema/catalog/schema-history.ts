@@ -19,12 +19,12 @@ import {
 import type { DatabaseInfo, TableInfo } from '../../../engine/index.ts';
 import { MAX_REMOTE_VALUE_BYTES, type Reader, type Storage, type Transaction } from '../../../tikv-lite/index.ts';
 import { allTables, type CatalogSnapshot } from './catalog-snapshot.ts';
-import { changedObjects, type Databases, programsOf } from './databases.ts';
 import { encodeCounter, parseCounter } from './id-allocator.ts';
 import { decodeRecord, encodeRecord, readRecord } from './json-records.ts';
 import { decodeDatabase, decodeTable, encodeDatabase, encodeTable } from './meta-json.ts';
 import { endedJobKey, oldestVersionKey, schemaDiffKey, schemaDiffPartKey, schemaTimeKey } from './meta-keys.ts';
 import { changeKeys } from './metadata-transaction.ts';
+import { changedObjects, type Databases, programsOf } from './versions/databases.ts';
 
 const KEPT_VERSIONS = 4096;
 /** The maximum number of old versions that one change prunes, so that a long history is deleted in small steps. */

@@ -9,7 +9,6 @@ import type { DatabaseInfo, TableInfo } from '../../../engine/index.ts';
 import type { Reader } from '../../../tikv-lite/index.ts';
 import { programKey as nameKey, type ProgramInfo } from '../../statement/program-info.ts';
 import { type CatalogSnapshot, PROGRAMS_BY_ID } from './catalog-snapshot.ts';
-import { type CatalogDatabase, type Databases, withDatabase, withProgram, withTable } from './databases.ts';
 import { decodeRecord, readRecords } from './json-records.ts';
 import { decodeDatabase, decodeTable } from './meta-json.ts';
 import {
@@ -22,6 +21,7 @@ import {
 } from './meta-keys.ts';
 import { scanAll } from './range-scans.ts';
 import { readDiffs, type SchemaDiff } from './schema-history.ts';
+import { type CatalogDatabase, type Databases, withDatabase, withProgram, withTable } from './versions/databases.ts';
 
 /** Beyond this many versions or lookups of tables, the whole schema is read. */
 const MAX_INCREMENTAL_LOAD_VERSIONS = 256;

@@ -8,12 +8,12 @@
 import { type KeyRange, PeriodicTask, type TableId, type Timers } from '../../../base/index.ts';
 import { type TableInfo, tableRange } from '../../../engine/index.ts';
 import type { Catalog, SchemaEdit } from './catalog.ts';
-import { tablesOf } from './databases.ts';
 import { destroyImmediately } from './discarded-ranges.ts';
 import { decodeRecord, encodeRecord } from './json-records.ts';
 import { unfinishedCopyKey, unfinishedTableCopiesRange } from './meta-keys.ts';
 import { scanLatest } from './range-scans.ts';
-import { SchemaIndex } from './schema-index.ts';
+import { tablesOf } from './versions/databases.ts';
+import { SchemaIndex } from './versions/schema-index.ts';
 
 const CLEANUP_INTERVAL_MS = 60_000;
 /** If the table's lock is not available within this time, it is retried in the next round. */

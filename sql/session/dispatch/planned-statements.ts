@@ -10,7 +10,7 @@ import { type LoadData, type MeasuredStatement, parseWithMemorySize, type Statem
 import type { LoadBatch } from '../../execution/dml/load-rows.ts';
 import type { ReplaySettings } from '../../execution/dml/replay-plan.ts';
 import type { BoundParameter, ResultWriter } from '../../protocol/mysql/session-port.ts';
-import { HistoricalSchema } from '../../schema/catalog/past-schema.ts';
+import { HistoricalSchema } from '../../schema/catalog/versions/past-schema.ts';
 import type { ReplayedRows } from '../../statement/event-decoder.ts';
 import { type ExecutablePlan, SchemaChangedError } from '../../statement/statement-context.ts';
 import type { CommandCounter } from '../../statement/status-counters.ts';

@@ -2,7 +2,7 @@
 
 import { stableTableId, type TableInfo } from '../../../engine/index.ts';
 import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
-import type { ChangedObjects } from '../../schema/catalog/databases.ts';
+import type { ChangedObjects } from '../../schema/catalog/versions/databases.ts';
 
 export class IndexUsage {
   rows = 0;

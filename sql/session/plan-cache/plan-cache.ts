@@ -11,7 +11,7 @@
 import { LruCache, registerHeapCache } from '../../../base/index.ts';
 import { type Datum, Decimal, type FieldType, fieldTypes } from '../../../engine/index.ts';
 import { LITERAL_KIND, type NormalizedStatement, type Normalizer } from '../../../parser/index.ts';
-import type { SchemaSource } from '../../schema/catalog/plan-schema.ts';
+import type { SchemaSource } from '../../schema/catalog/versions/plan-schema.ts';
 import type { ExecutablePlan, StatementKind } from '../../statement/statement-context.ts';
 import type { CommandCounter } from '../../statement/status-counters.ts';
 import { MAX_PLANS_PER_STATEMENT, MAX_VALUE_SPECIFIC_PLANS } from './limits.ts';

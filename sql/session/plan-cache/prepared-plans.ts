@@ -5,7 +5,7 @@
 
 import type { Datum, FieldType } from '../../../engine/index.ts';
 import type { BoundParameter } from '../../protocol/mysql/session-port.ts';
-import type { SchemaSource } from '../../schema/catalog/plan-schema.ts';
+import type { SchemaSource } from '../../schema/catalog/versions/plan-schema.ts';
 import type { ExecutablePlan } from '../../statement/statement-context.ts';
 import { MAX_PLANS_PER_STATEMENT, MAX_VALUE_SPECIFIC_PLANS } from './limits.ts';
 import type { PlanSettings } from './plan-settings.ts';

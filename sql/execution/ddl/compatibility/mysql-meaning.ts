@@ -3,7 +3,7 @@
 import type { TableInfo } from '../../../../engine/index.ts';
 import type * as ddl from '../../../../parser/index.ts';
 import { DdlTextEditor, type ParserMode, quoteIdentifier } from '../../../../parser/index.ts';
-import type { CatalogDatabase } from '../../../schema/catalog/databases.ts';
+import type { CatalogDatabase } from '../../../schema/catalog/versions/databases.ts';
 import type { SourceServer } from '../../../statement/source-stream.ts';
 import { engineOf } from '../table-options.ts';
 import { keepGeneratedKeyFirst } from './generated-key.ts';

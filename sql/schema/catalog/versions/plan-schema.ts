@@ -5,12 +5,12 @@
  * A method that is not overridden here reads `databases`, which makes the plan depend on the whole schema.
  */
 
-import { stableTableId, type TableInfo } from '../../../engine/index.ts';
-import type { ProgramInfo, ProgramKind } from '../../statement/program-info.ts';
-import type { PlanDependencies } from '../../statement/statement-context.ts';
-import { CatalogSnapshot, type ReferencingKey } from './catalog-snapshot.ts';
+import { stableTableId, type TableInfo } from '../../../../engine/index.ts';
+import type { ProgramInfo, ProgramKind } from '../../../statement/program-info.ts';
+import type { PlanDependencies } from '../../../statement/statement-context.ts';
+import { CatalogSnapshot, type ReferencingKey } from '../catalog-snapshot.ts';
+import type { VirtualSchema } from '../virtual-schema.ts';
 import type { Databases } from './databases.ts';
-import type { VirtualSchema } from './virtual-schema.ts';
 
 /** A planner. Plans hold on to theirs, so they are not valid for another one, which has other temporary tables. */
 export interface SchemaSource {

@@ -3,7 +3,7 @@
  * For any other version, it is derived from the version that was indexed last, and visits only the changed objects.
  */
 
-import { memoized, PersistentMap } from '../../../base/index.ts';
+import { memoized, PersistentMap } from '../../../../base/index.ts';
 import { changedObjects, type Databases, type InDatabase, type ObjectsOf } from './databases.ts';
 
 type IndexKey = string | number;

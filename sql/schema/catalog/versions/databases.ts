@@ -3,9 +3,9 @@
  * editing or comparing them costs time in proportion to the changed objects.
  */
 
-import { defined, PersistentMap } from '../../../base/index.ts';
-import type { DatabaseInfo, TableInfo } from '../../../engine/index.ts';
-import type { ProgramInfo } from '../../statement/program-info.ts';
+import { defined, PersistentMap } from '../../../../base/index.ts';
+import type { DatabaseInfo, TableInfo } from '../../../../engine/index.ts';
+import type { ProgramInfo } from '../../../statement/program-info.ts';
 
 export interface CatalogDatabase {
   readonly info: DatabaseInfo;

@@ -18,9 +18,9 @@ import {
   sqlErrors,
   stableTableId,
   type TableInfo,
-} from '../../../engine/index.ts';
-import { TransactionError } from '../../../tikv-lite/index.ts';
-import { CatalogSnapshot } from './catalog-snapshot.ts';
+} from '../../../../engine/index.ts';
+import { TransactionError } from '../../../../tikv-lite/index.ts';
+import { CatalogSnapshot } from '../catalog-snapshot.ts';
 
 /** The state of a transaction that determines its schema. */
 export interface SchemaHistory {

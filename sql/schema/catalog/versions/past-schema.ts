@@ -3,9 +3,9 @@
  * Each table carries the snapshot that it must be read from, so one plan can read both versions of the same table.
  */
 
-import type { TableInfo } from '../../../engine/index.ts';
-import type { Snapshot } from '../../../tikv-lite/index.ts';
-import { CatalogSnapshot } from './catalog-snapshot.ts';
+import type { TableInfo } from '../../../../engine/index.ts';
+import type { Snapshot } from '../../../../tikv-lite/index.ts';
+import { CatalogSnapshot } from '../catalog-snapshot.ts';
 
 interface HistoricalTable extends TableInfo {
   readonly pastReader: Snapshot;
