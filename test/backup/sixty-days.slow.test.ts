@@ -42,7 +42,7 @@ test('over 60 days with crashes the target levels off, and ten random moments of
     assert.ok(new Date(status?.['Next_backup']).getTime() > deployment.nowMs, JSON.stringify(status));
   };
   await eventually(isScheduleIdle);
-  const states = [];
+  const states: { contents: unknown; fromMs: number }[] = [];
   const sizes = [];
   for (let day = 0; day < 60; day++) {
     for (let third = 0; third < 3; third++) {
