@@ -104,6 +104,10 @@ export const FEATURES = {
   'lock-free-ranges': 27,
   /** The binlog backup has a replication slot and may have a schedule, and backups are compressed. */
   'managed-backups': 28,
+  /** Schema diffs name the moved tables and the changed programs. */
+  'schema-load-hints': 28,
+  /** Gateways list their metadata locks for each other. */
+  'metadata-lock-reports': 28,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

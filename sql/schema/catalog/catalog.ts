@@ -612,7 +612,8 @@ export class Catalog {
       transaction.put(nextGlobalIdKey, encodeCounter(schema.nextId));
       if (this.#keepsHistory) {
         const mayCut = (): Promise<boolean> => this.features.isActive('split-schema-diffs');
-        await putDiff(transaction, { version, jobId, hints: loadHintsOf(schema) }, schema.touched, mayCut);
+        const hints = this.features.has('schema-load-hints') ? loadHintsOf(schema) : undefined;
+        await putDiff(transaction, { version, jobId, hints }, schema.touched, mayCut);
         this.history.putCommitTimestamps(transaction);
         await pruneOldVersions(transaction, version);
       }

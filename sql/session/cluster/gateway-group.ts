@@ -145,6 +145,7 @@ export class GatewayGroup {
 
   /** Returns the metadata locks of the sessions of the other gateways that respond. */
   async otherMetadataLocks(): Promise<readonly MetadataLockReport[]> {
+    if (!this.#sync.features.has('metadata-lock-reports')) return [];
     const lists = await this.#broadcast<readonly MetadataLockReport[]>({ kind: 'metadata-locks' }, false);
     return lists.flatMap(([, list]) => list);
   }
