@@ -13,9 +13,9 @@
  */
 
 import { parseArgs } from 'node:util';
-import { ResourceStack, sum } from '../../base/index.ts';
+import { ResourceStack, sum, withResource } from '../../base/index.ts';
 import { type Deployment, openNodes, openSingle, targetOf } from '../cluster/deployments.ts';
-import { type SteadyCost, steadyCostOf } from './steady-cost.ts';
+import { type SteadyCost, type Subject, steadyCostOf } from './steady-cost.ts';
 import { loadSysbench, loadTpcc, type Workload } from './workloads.ts';
 
 const OPTIONS = {
@@ -56,33 +56,47 @@ async function load(deployment: Deployment, flags: Flags): Promise<ReadonlyMap<s
   return workloads;
 }
 
-async function* measure(deployment: Deployment, flags: Flags): AsyncGenerator<Result> {
+function subjectOf(deployment: Deployment, instances: readonly Workload[], clients: string): Subject {
   const { ports } = deployment;
-  const isCluster = ports.length > 1;
-  // PD needs several reports before it moves anything.
-  const limits = { minSeconds: isCluster ? Number(flags['min-seconds']) : 0, maxSeconds: Number(flags['max-seconds']) };
+  const portsOf = (at: number): readonly number[] => (clients === 'pinned' ? [ports[at % ports.length]!] : ports);
+  return {
+    deployment,
+    work: async (seconds) => sum(await Promise.all(instances.map((run, at) => run(portsOf(at), seconds)))),
+  };
+}
+
+async function loadServer(deployment: Deployment, flags: Flags): Promise<ReadonlyMap<string, Subject>> {
+  const workloads = [...(await load(deployment, flags))];
+  return new Map(workloads.map(([name, instances]) => [name, subjectOf(deployment, instances, 'pinned')]));
+}
+
+async function measure(deployment: Deployment, server: ReadonlyMap<string, Subject>, flags: Flags): Promise<void> {
+  const times = {
+    seconds: Number(flags.seconds),
+    minSeconds: Number(flags['min-seconds']),
+    maxSeconds: Number(flags['max-seconds']),
+  };
   for (const [workload, instances] of await load(deployment, flags)) {
-    for (const clients of isCluster ? flags.clients.split(',') : ['pinned']) {
-      const portsOf = (at: number): readonly number[] => (clients === 'pinned' ? [ports[at % ports.length]!] : ports);
-      const work = async (): Promise<number> =>
-        sum(await Promise.all(instances.map((run, at) => run(portsOf(at), Number(flags.seconds)))));
-      yield { workload, clients, ...(await steadyCostOf(deployment, work, limits)) };
+    for (const clients of flags.clients.split(',')) {
+      const cost = await steadyCostOf(subjectOf(deployment, instances, clients), server.get(workload)!, times);
+      print(deployment.name, { workload, clients, ...cost }, flags.json);
     }
   }
 }
 
-function print(name: string, result: Result, single: Result, isJson: boolean): void {
+function print(name: string, result: Result, isJson: boolean): void {
   const { workload, clients, micros, mainThreadMicros, remoteRequests, writeCalls, raftEntries, logSyncs } = result;
-  const cpuRatio = micros / single.micros;
-  const capacity = Math.max(...single.mainThreadMicros) / Math.max(...mainThreadMicros);
+  const { single, cpuRatio } = result;
+  const capacity = sum(single.mainThreadMicros) / Math.max(...mainThreadMicros);
   const others = micros - sum(mainThreadMicros);
   const lines = [
     `${workload}, ${name}, ${clients}: CPU ${cpuRatio.toFixed(2)}×, estimated capacity ${capacity.toFixed(2)}×`,
     `${result.perSecond.toFixed(0)}/s, ${result.isSteady ? 'steady' : 'NOT steady'} after ${result.afterSeconds.toFixed(0)} s; leaders/replicas ${result.leaders}`,
     `µs in main threads ${mainThreadMicros.map((cost) => cost.toFixed(0)).join(' ')}, in other threads ${others.toFixed(0)}`,
     `${remoteRequests.toFixed(1)} remote requests, ${writeCalls.toFixed(1)} write calls, ${raftEntries.toFixed(1)} Raft entries, ${logSyncs.toFixed(1)} syncs`,
+    `one server: ${single.perSecond.toFixed(0)}/s, ${single.micros.toFixed(0)} µs, of which ${sum(single.mainThreadMicros).toFixed(0)} in the main thread`,
   ];
-  console.log(isJson ? JSON.stringify({ name, cpuRatio, capacity, ...result }) : lines.join('\n  '));
+  console.log(isJson ? JSON.stringify({ name, capacity, ...result }) : lines.join('\n  '));
 }
 
 export async function runCapacity(argv: readonly string[]): Promise<number> {
@@ -90,20 +104,12 @@ export async function runCapacity(argv: readonly string[]): Promise<number> {
   const sizes = flags.nodes.split(',').map(Number);
   if (!sizes.every((size) => Number.isInteger(size) && size >= 3)) throw new Error('--nodes takes numbers from 3 on');
   if (!/^((pinned|spread),?)+$/.test(flags.clients)) throw new Error('--clients takes pinned and spread');
-  const singles = new Map<string, Result>();
-  for (const size of [1, ...sizes]) {
-    const opened = new ResourceStack();
-    try {
-      const deployment = await (size === 1
-        ? openSingle(opened, flags.checkout)
-        : openNodes(opened, flags.checkout, size));
-      for await (const result of measure(deployment, flags)) {
-        if (size === 1) singles.set(result.workload, result);
-        print(deployment.name, result, singles.get(result.workload)!, flags.json);
-      }
-    } finally {
-      await opened.close();
-    }
-  }
+  await withResource(new ResourceStack(), async (ofServer) => {
+    const server = await loadServer(await openSingle(ofServer, flags.checkout), flags);
+    for (const size of sizes)
+      await withResource(new ResourceStack(), async (opened) =>
+        measure(await openNodes(opened, flags.checkout, size), server, flags),
+      );
+  });
   return 0;
 }

@@ -1,4 +1,8 @@
-/** Repeats a workload until its cost has stopped falling and the leaders have stopped moving. */
+/**
+ * Repeats a workload until its cost has stopped falling and the leaders have stopped moving. The speed of a shared machine
+ * changes by half within minutes, and processes that share cores evict each other's CPU caches. The single server that
+ * gives the baseline therefore runs at the same time.
+ */
 
 import type { RowDataPacket } from 'mysql2/promise';
 import { sum } from '../../base/index.ts';
@@ -7,8 +11,14 @@ import { type Counts, countsOf, countsPer } from '../cluster/process-costs.ts';
 import { cpuMicros, mainThreadMicros } from '../oltp/cpu-time.ts';
 import { connect } from '../oltp/side-by-side.ts';
 
-/** A cost is steady if the last round is within this fraction of the two before it. */
+/** A cost is steady if the last ratio is within this fraction of the two before it. */
 const TOLERANCE = 0.08;
+
+export interface Subject {
+  readonly deployment: Deployment;
+  /** Runs for about this long, and returns the number of transactions. */
+  readonly work: (seconds: number) => Promise<number>;
+}
 
 /** The costs and counts are for one transaction. */
 export interface Round extends Counts {
@@ -20,7 +30,12 @@ export interface Round extends Counts {
   readonly leaders: string;
 }
 
-export interface SteadyCost extends Round {
+interface ComparedRound extends Round {
+  readonly single: Round;
+  readonly cpuRatio: number;
+}
+
+export interface SteadyCost extends ComparedRound {
   readonly isSteady: boolean;
   readonly afterSeconds: number;
 }
@@ -34,12 +49,12 @@ async function leadersOf(deployment: Deployment): Promise<string> {
   return stores.map((store) => store['counts']).join(' ');
 }
 
-async function measureRound(deployment: Deployment, work: () => Promise<number>): Promise<Round> {
+async function measureRound({ deployment, work }: Subject, seconds: number): Promise<Round> {
   const pids = [...deployment.pids.values()];
   const allMicros = (): number => sum(pids.map((pid) => cpuMicros(pid) ?? Number.NaN));
   const counts = await countsOf(deployment);
   const [all, main, beganMs] = [allMicros(), pids.map(mainThreadMicros), performance.now()];
-  const transactions = await work();
+  const transactions = await work(seconds);
   return {
     perSecond: (1000 * transactions) / (performance.now() - beganMs),
     micros: (allMicros() - all) / transactions,
@@ -49,21 +64,28 @@ async function measureRound(deployment: Deployment, work: () => Promise<number>)
   };
 }
 
-/** Returns the median of the last three rounds. `work` returns the number of its transactions. */
+async function warmUp({ work }: Subject, seconds: number): Promise<void> {
+  const endMs = performance.now() + 1000 * seconds;
+  while (performance.now() < endMs) await work(Math.ceil((endMs - performance.now()) / 1000));
+}
+
+/** Returns the median of the last three rounds. */
 export async function steadyCostOf(
-  deployment: Deployment,
-  work: () => Promise<number>,
-  { minSeconds, maxSeconds }: { readonly minSeconds: number; readonly maxSeconds: number },
+  cluster: Subject,
+  server: Subject,
+  { seconds, minSeconds, maxSeconds }: Readonly<Record<'seconds' | 'minSeconds' | 'maxSeconds', number>>,
 ): Promise<SteadyCost> {
   const beganMs = performance.now();
-  for (let rounds: Round[] = []; ; ) {
-    const last = await measureRound(deployment, work);
+  await Promise.all([warmUp(cluster, minSeconds), warmUp(server, minSeconds)]);
+  for (let rounds: ComparedRound[] = []; ; ) {
+    const [round, single] = await Promise.all([measureRound(cluster, seconds), measureRound(server, seconds)]);
+    const last = { ...round, single, cpuRatio: round.micros / single.micros };
     rounds = [...rounds.slice(-2), last];
     const afterSeconds = (performance.now() - beganMs) / 1000;
     const isSteady = rounds.every(
-      ({ micros, leaders }) => Math.abs(last.micros / micros - 1) <= TOLERANCE && leaders === last.leaders,
+      ({ cpuRatio, leaders }) => Math.abs(last.cpuRatio / cpuRatio - 1) <= TOLERANCE && leaders === last.leaders,
     );
-    if (rounds.length === 3 && afterSeconds >= (isSteady ? minSeconds : maxSeconds))
-      return { ...rounds.sort((a, b) => a.micros - b.micros)[1]!, isSteady, afterSeconds };
+    if (rounds.length === 3 && (isSteady || afterSeconds >= maxSeconds))
+      return { ...rounds.sort((a, b) => a.cpuRatio - b.cpuRatio)[1]!, isSteady, afterSeconds };
   }
 }
