@@ -37,7 +37,7 @@ export function nestingTooDeep(): SqlError {
   return new SqlError(
     1436,
     'HY000',
-    "Thread stack overrun: the statement is nested too deeply. Use 'mysqld --thread_stack=#' to specify a bigger stack.",
+    'Thread stack overrun: the statement is nested too deeply. The limit is fixed, so reduce the nesting.',
   );
 }
 

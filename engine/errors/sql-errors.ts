@@ -448,7 +448,7 @@ export const sqlErrors = {
   stackOverrunNeedMore: (used: number, size: number, needed: number) =>
     generalError(
       1436,
-      `Thread stack overrun:  ${used} bytes used of a ${size} byte stack, and ${needed} bytes needed.  Use 'mysqld --thread_stack=#' to specify a bigger stack.`,
+      `Thread stack overrun:  ${used} bytes used of a ${size} byte stack, and ${needed} bytes needed.  The limit is fixed, so reduce the nesting.`,
     ),
   tooBigDisplayWidth: (column: string, max: number) =>
     error(1439, '42000', `Display width out of range for column '${column}' (max = ${max})`),
