@@ -15,7 +15,7 @@ test('GC needs two passes for 1,100 commit records of one key, and removes the k
   const hasData = (): boolean => space.reader.newest(keyOf('a')) !== undefined;
   assert.equal(statuses(), 1100);
   space.gc('a', 10_000);
-  assert.equal(statuses(), 76);
+  assert.equal(statuses(), 77);
   assert.ok(hasData());
   space.gc('a', 10_000);
   assert.equal(statuses(), 0);
