@@ -6,6 +6,7 @@
 import assert from 'node:assert/strict';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { withCleanup } from '../../../base/index.ts';
 import { freePorts } from '../../support/free-ports.ts';
 import { startMySql } from '../../support/mysql-server.ts';
 import { startServer } from '../../support/server-process.ts';
@@ -89,9 +90,9 @@ export async function runMonitoring(): Promise<number> {
     return 2;
   }
   const mysql = await startMySql(['--performance-schema=ON']);
-  const expected = await measure(mysql.port).finally(() => mysql.stop());
+  const expected = await withCleanup(measure(mysql.port), () => mysql.stop());
   const shoal = await startServer();
-  const found = await measure(shoal.sqlPort).finally(() => shoal.stop());
+  const found = await withCleanup(measure(shoal.sqlPort), () => shoal.stop());
   let [passed, failed] = [0, 0];
   for (const [at, load] of Object.keys(LOADS).entries()) {
     const [ours = {}, theirs = {}] = [found[at], expected[at]];
