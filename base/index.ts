@@ -164,8 +164,8 @@ export {
 } from './memory/memory-plan.ts';
 export { heapBytesFor, memoryShares } from './memory/memory-shares.ts';
 export { Metrics, type MetricValue } from './metrics.ts';
-export { ResourceStack, withResource } from './opened.ts';
 export { readableLine } from './readable-log.ts';
+export { ResourceStack, withResource } from './resource-stack.ts';
 export { BatchSizer } from './scheduler/batch-sizer.ts';
 export { SchedulingGroup } from './scheduler/fair-queue.ts';
 export { withScheduler } from './scheduler/scheduler.ts';

@@ -12,8 +12,8 @@ import { readTopology, resolveTopology } from './local-nodes/server-directory.ts
 import { addMigrateCommand } from './migrate/command.ts';
 import type { RecoverFlags } from './node/recover-node.ts';
 import { checkNodeSettings } from './node/settings.ts';
-import type { ChildFlags } from './playground/part.ts';
 import type { PlaygroundFlags } from './playground/playground.ts';
+import type { ChildFlags } from './playground/role-process.ts';
 import { type RunOptions, runRole } from './run-role.ts';
 import { addShellCommand } from './shell/command.ts';
 import { explainStartError } from './start-error.ts';

@@ -233,7 +233,6 @@ export { compileJsonTable, JsonTable, type JsonTablePathClause } from './operato
 export { type FoundRows, Limit } from './operator/limit.ts';
 export type { Operator } from './operator/operator.ts';
 export { OrderedMerge } from './operator/ordered-merge.ts';
-export { inBatchesOf, TimeSlicer, timeSliced } from './operator/pace.ts';
 export { Projection } from './operator/projection.ts';
 export { drainBatches, forEachSequentially } from './operator/pull.ts';
 export { RecursiveUnion } from './operator/recursive-union.ts';
@@ -244,6 +243,7 @@ export { Sort } from './operator/sort.ts';
 export { BatchSpillFile } from './operator/spill-file.ts';
 export { Spool } from './operator/spool.ts';
 export { StreamingAggregation } from './operator/streaming-aggregation.ts';
+export { inBatchesOf, TimeSlicer, timeSliced } from './operator/time-slicer.ts';
 export { TopN } from './operator/top-n.ts';
 export { UnionAll } from './operator/union-all.ts';
 export { Values } from './operator/values.ts';

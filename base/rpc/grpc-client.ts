@@ -7,7 +7,7 @@ import { Client, type ClientWritableStream, connectivityState, Metadata, type re
 import type { Clock, Timers } from '../env/env.ts';
 import { systemDeadline } from '../env/real/wall-clock.ts';
 import type { Logger } from '../log.ts';
-import { withResource } from '../opened.ts';
+import { withResource } from '../resource-stack.ts';
 import { ClientSecurity } from './client-security.ts';
 import { DeferredStream } from './deferred-stream.ts';
 import { DirectStreamsDefinition, openDirectStream } from './direct-handshake.ts';

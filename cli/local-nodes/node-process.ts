@@ -2,7 +2,7 @@
 
 import type { ChildProcess } from 'node:child_process';
 import type { Socket } from 'node:net';
-import { type ExitReason, forwardLog, spawnShoal, untilExit } from '../playground/part.ts';
+import { type ExitReason, forwardLog, spawnShoal, untilExit } from '../playground/role-process.ts';
 import type { ListeningRole } from '../run-role.ts';
 import { type NodeMessage, nextMessage, type SupervisorMessage } from './messages.ts';
 import type { LocalNodePlan } from './plan.ts';

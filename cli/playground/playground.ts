@@ -22,8 +22,8 @@ import {
   ROLES,
   type RoleCounts,
 } from './layout.ts';
-import type { ChildFlags, RoleProcess } from './part.ts';
 import { ProcessGroup } from './process-group.ts';
+import type { ChildFlags, RoleProcess } from './role-process.ts';
 import { checkTikvNodes, fatalErrorOf, tikvCommandOf, untilTikvReplicates } from './tikv/launch.ts';
 import { type NodePlacement, planTikv, REPLICAS } from './tikv/nodes.ts';
 import { findTikvPrograms } from './tikv/programs.ts';

@@ -4,7 +4,7 @@
  */
 
 import type { PlannedProcess, PlaygroundRole } from './layout.ts';
-import { type ChildFlags, RoleProcess } from './part.ts';
+import { type ChildFlags, RoleProcess } from './role-process.ts';
 
 /** Clients are stopped before the processes that serve them. */
 const SHUTDOWN_ORDER: readonly PlaygroundRole[] = ['sql', 'columnar', 'binlog', 'store', 'pd', 'node'];

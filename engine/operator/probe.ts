@@ -7,7 +7,7 @@ import type { Batch, Vector } from '../vector/batch.ts';
 import { gatherBatch, gatherValues, MAX_BATCH_ROWS, plainVector, selectRows } from '../vector/row-store.ts';
 import type { JoinKind, JoinOptions } from './hash-join.ts';
 import { isNullAware, type JoinHashTable } from './join-table.ts';
-import { TimeSlicer } from './pace.ts';
+import { TimeSlicer } from './time-slicer.ts';
 
 /** Works in steps of about MAX_BATCH_ROWS candidate pairs. */
 export class HashJoinProbe {

@@ -7,7 +7,7 @@
 import { defined, type Key } from '../../base/index.ts';
 import { entryWords, type Page } from './page.ts';
 import type { PagePool } from './page-pool.ts';
-import { SearchKey } from './probe.ts';
+import { SearchKey } from './search-key.ts';
 
 /** Is notified when leaf pages are added or removed. */
 export interface PageWatcher {

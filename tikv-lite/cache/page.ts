@@ -15,7 +15,7 @@ import { compareBytes, ENTRY_OFFSETS } from '../kv/entries.ts';
 import type { PackedPairs } from '../kv/packed-pairs.ts';
 import type { SortedBatch } from '../kv/sorted-batch.ts';
 import { copyAsWords, copyWords, copyWordsToBuffer, wordsFor } from '../kv/word-copy.ts';
-import { LONGEST_KEY_BYTES, type SearchKey } from './probe.ts';
+import { LONGEST_KEY_BYTES, type SearchKey } from './search-key.ts';
 
 export const PAGE_WORDS = 2048;
 export const PAGE_BYTES = 4 * PAGE_WORDS;

@@ -28,7 +28,7 @@ import { MAX_INLINE_VALUE_BYTES, PAGE_BYTES, type Page } from './page.ts';
 import { PagePool } from './page-pool.ts';
 import { PageQueues } from './page-queues.ts';
 import { NO_VALUE, PageTree } from './page-tree.ts';
-import { SearchKey } from './probe.ts';
+import { SearchKey } from './search-key.ts';
 import { UNCACHED_POSITION, VersionCache } from './version-cache.ts';
 
 type Put = Extract<WriteOperation, { kind: 'put' }>;

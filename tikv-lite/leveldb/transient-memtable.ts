@@ -10,7 +10,7 @@ import type { Key } from '../../base/index.ts';
 import type { KeyOperation } from '../kv/kv-engine.ts';
 import type { SortedBatch } from '../kv/sorted-batch.ts';
 import { Memtable, NO_ENTRY } from './memtable.ts';
-import { scratchSliceOf } from './read/key-place.ts';
+import { scratchSliceOf } from './read/key-slice.ts';
 
 export class TransientMemtable {
   readonly memtable = new Memtable();

@@ -6,6 +6,7 @@
 
 import { type Env, PeriodicTask, reportIfBug } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
+import { ResourceGroupRuntime } from './group-runtime.ts';
 import type { ResourceGroupStore, RunawayWatch } from './group-store.ts';
 import { MAX_RUNAWAY_QUERIES } from './limits.ts';
 import { DEMAND_EXPIRY_SECONDS, type GatewayDemand, partOf } from './quota-shares.ts';
@@ -17,7 +18,6 @@ import {
   type RunawayAction,
   weightOf,
 } from './resource-group.ts';
-import { ResourceGroupRuntime } from './share.ts';
 import { StatementConcurrencyLimiter } from './statement-gate.ts';
 
 const QUOTA_REBALANCE_INTERVAL_MS = 1000;

@@ -8,11 +8,11 @@ import { isKilled, type ValueOrPromise } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import { digestText } from '../../../parser/index.ts';
 import { loggedText } from '../monitoring/logs/statement-end.ts';
+import type { ResourceGroupRuntime } from '../resource-groups/group-runtime.ts';
 import { MAX_THROTTLED_MS, MAX_WAITING_STATEMENTS } from '../resource-groups/limits.ts';
 import { unitsOfCommit, unitsOfRead } from '../resource-groups/request-units.ts';
 import type { QueryLimitedProcess, ResourceControl } from '../resource-groups/resource-control.ts';
 import { mayChooseGroup } from '../resource-groups/resource-group.ts';
-import type { ResourceGroupRuntime } from '../resource-groups/share.ts';
 import { trimmedText } from './binlog-metadata.ts';
 import type { Session } from './session.ts';
 

@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Scheduler } from '../../../base/scheduler/scheduler.ts';
+import { ResourceGroupRuntime } from '../../../sql/session/resource-groups/group-runtime.ts';
 import { partOf } from '../../../sql/session/resource-groups/quota-shares.ts';
-import { ResourceGroupRuntime } from '../../../sql/session/resource-groups/share.ts';
 
 /** Returns a fake event loop whose time advances only when the test simulates work. */
 function loop() {

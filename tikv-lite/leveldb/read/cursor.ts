@@ -2,7 +2,7 @@
 
 import { commonPrefixLength, type Key, type KeyRange } from '../../../base/index.ts';
 import { ENTRY_OFFSETS, type KeySlice, NO_VIEW, type PackedEntries } from '../../kv/entries.ts';
-import { keySliceOf } from './key-place.ts';
+import { keySliceOf } from './key-slice.ts';
 
 /** Receives the pairs of a scan. */
 export interface PairSink {

@@ -1,7 +1,7 @@
 /** The SSTables of one moment, by level. Their files stay open for as long as a reader holds a version that has them. */
 
 import { assert, type Key, type KeyRange, partitionPoint } from '../../../base/index.ts';
-import { scratchSliceOf } from './key-place.ts';
+import { scratchSliceOf } from './key-slice.ts';
 import type { SstableReader } from './table.ts';
 
 /** Tables in key order that do not overlap. Each table of LevelDB's level 0 is a level of its own here. */

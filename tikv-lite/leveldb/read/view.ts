@@ -21,7 +21,7 @@ import type { ReadLatency } from '../read-latency.ts';
 import { bloomHash } from '../sstable/bloom-filter.ts';
 import type { Slab } from './block-cache.ts';
 import { type Cursor, type PairSink, ScanRequest } from './cursor.ts';
-import { scratchSliceOf } from './key-place.ts';
+import { scratchSliceOf } from './key-slice.ts';
 import { LevelCursor } from './level-cursor.ts';
 import { MemtableCursor } from './memtable-cursor.ts';
 import { type MergeStepResult, MergingIterator } from './merge.ts';
