@@ -12,7 +12,7 @@ import { compareDefinitions } from './compare-definitions.ts';
 import type { Connection } from './connection.ts';
 import { MAX_PASSES, repeatedSchemaChangeError } from './copy.ts';
 import { ERRNO, ignoreErrnos, MigrationError } from './errors.ts';
-import type { Migration } from './migration.ts';
+import { type Migration, updateState } from './migration.ts';
 import type { Table } from './schema.ts';
 import {
   describePosition,
@@ -22,16 +22,20 @@ import {
   type Snapshot,
   startSnapshotTransaction,
 } from './snapshot.ts';
-import { plainName } from './sql-text.ts';
+import { plainName, sqlName } from './sql-text.ts';
 import { type Checksum, checksum } from './table-copy.ts';
+import { binlogEnd, definitionHash } from './verified-tables.ts';
 
 const MAX_LISTED_DIFFERENCES = 50;
 /** The errors of a target that has applied DDL since its snapshot. */
 const SCHEMA_CHANGE_ERRNOS = [ERRNO.definitionChanged, ERRNO.noSuchTable, ERRNO.unknownColumn];
 
 interface Comparison {
+  /** Tables for which this is true are not compared. */
+  readonly isVerified: (table: Table) => boolean;
+  readonly skipped: Set<string>;
   /** The tables that have been compared, with the source's row count. */
-  readonly compared: Map<string, number>;
+  readonly compared: Map<string, { readonly table: Table; readonly rows: number }>;
   readonly changed: Set<string>;
   readonly differences: string[];
 }
@@ -58,7 +62,7 @@ async function compareTable(
 ): Promise<void> {
   const [theirs, ours] = await checksumsOf(source, target, table);
   if (ours === undefined) return;
-  comparison.compared.set(plainName(table), theirs.rows);
+  comparison.compared.set(plainName(table), { table, rows: theirs.rows });
   if (theirs.rows === ours.rows && theirs.sum === ours.sum) return;
   if (await differsOnlyInVirtualColumns(source, target, table)) {
     const remedy = `make them STORED on the source, or add --exclude '${plainName(table)}'`;
@@ -81,7 +85,8 @@ async function openSnapshots(
   await waitForPosition(migration, await readPosition(source));
   await stopChannel(target);
   try {
-    const wants = (table: Table): boolean => !comparison.compared.has(plainName(table));
+    const wants = (table: Table): boolean =>
+      !comparison.compared.has(plainName(table)) && !comparison.isVerified(table);
     const snapshot = await openSnapshot(migration, {
       wants,
       pins: () => comparison.changed.size > 0,
@@ -106,6 +111,8 @@ async function comparePass(migration: Migration, comparison: Comparison): Promis
   const { snapshot, readers } = await openSnapshots(migration, comparison);
   if (differences.length > 0) return true;
   const { tables } = snapshot;
+  for (const table of snapshot.schema.tables)
+    if (comparison.isVerified(table)) comparison.skipped.add(plainName(table));
   progress.line(`Comparing ${formatCount(tables.length, 'table')} at ${describePosition(snapshot.position)}`);
   const total = compared.size + tables.length;
   const compare = (worker: number, table: Table): Promise<void> =>
@@ -122,19 +129,44 @@ async function comparePass(migration: Migration, comparison: Comparison): Promis
   return compared.size === total || differences.length > 0;
 }
 
-/** Throws if the servers differ. The channel must be running, and is running afterwards. */
-export async function compareServers(migration: Migration): Promise<void> {
-  const comparison: Comparison = { compared: new Map(), changed: new Set(), differences: [] };
-  const { compared, changed, differences } = comparison;
+/**
+ * Throws if the servers differ. The channel must be running, and is running afterwards. The rows of the tables that
+ * `isVerified` selects are not compared.
+ */
+export async function compareServers(
+  migration: Migration,
+  isVerified: Comparison['isVerified'] = () => false,
+): Promise<void> {
+  const { progress, target } = migration;
+  const comparison: Comparison = {
+    isVerified,
+    skipped: new Set(),
+    compared: new Map(),
+    changed: new Set(),
+    differences: [],
+  };
+  const { skipped, compared, changed, differences } = comparison;
+  const before = await binlogEnd(target);
   for (let pass = 1; !(await comparePass(migration, comparison)); pass++) {
     if (pass === MAX_PASSES) throw repeatedSchemaChangeError([...changed].filter((name) => !compared.has(name)));
   }
   if (differences.length > 0) {
+    await updateState(migration, { verified: undefined });
     const lines = differences.slice(0, MAX_LISTED_DIFFERENCES).map((text) => `  - ${text}`);
     const remedy = 'Make sure that nothing else writes to the target, then repair it with shoal migrate --resync';
     throw new MigrationError([`found ${formatCount(differences.length, 'difference')}`, ...lines, remedy].join('\n'));
   }
-  const rows = [...compared.values()].reduce((sum, count) => sum + count, 0);
-  migration.progress.line(`Definitions ${migration.state.selection.hasAccounts ? 'and accounts ' : ''}are equal`);
-  migration.progress.line(`Checksums are equal: ${formatCount(rows, 'row')} in ${formatCount(compared.size, 'table')}`);
+  const counts = [...compared.values()];
+  const rows = counts.reduce((sum, count) => sum + count.rows, 0);
+  progress.line(`Definitions ${migration.state.selection.hasAccounts ? 'and accounts ' : ''}are equal`);
+  progress.line(`Checksums are equal: ${formatCount(rows, 'row')} in ${formatCount(compared.size, 'table')}`);
+  if (skipped.size > 0) {
+    const reason = 'only replication has changed them since the last comparison';
+    progress.line(`Skipped the rows of ${formatCount(skipped.size, 'large table')}, because ${reason}`);
+    return;
+  }
+  const tables = counts.map(
+    ({ table, rows }) => [sqlName(table), { rows, definition: definitionHash(table) }] as const,
+  );
+  await updateState(migration, { verified: before && { ...before, tables: Object.fromEntries(tables) } });
 }

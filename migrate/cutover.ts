@@ -7,13 +7,14 @@ import { removeChannel, restartChannel, waitForPosition } from './channel.ts';
 import { compareServers } from './compare.ts';
 import { MigrationError } from './errors.ts';
 import { type Migration, updateState } from './migration.ts';
-import type { Login } from './options.ts';
+import type { MigrateFlags } from './options.ts';
 import { readSchema } from './schema.ts';
 import { isPartial } from './selection.ts';
 import { type BinlogPosition, describePosition, readPosition } from './snapshot.ts';
 import { sqlName } from './sql-text.ts';
 import { dropState } from './state.ts';
 import { raiseAutoIncrementCounters } from './target-schema.ts';
+import { findVerifiedTables } from './verified-tables.ts';
 import { prepareFailback } from './way-back.ts';
 
 /** A source that is not read-only must write nothing for this long. */
@@ -33,8 +34,9 @@ async function requireNoWrites(migration: Migration, before: BinlogPosition): Pr
   throw new MigrationError(lines.join('\n'));
 }
 
-async function finishReplication(migration: Migration, allowsWrites: boolean): Promise<void> {
+async function finishReplication(migration: Migration, flags: MigrateFlags): Promise<void> {
   const { env, source, progress } = migration;
+  const allowsWrites = flags.allowSourceWrites === true;
   await restartChannel(migration);
   const position = await readPosition(source);
   if (!allowsWrites && (await source.variables('super_read_only'))['super_read_only'] !== 'ON') {
@@ -42,7 +44,7 @@ async function finishReplication(migration: Migration, allowsWrites: boolean): P
     await requireNoWrites(migration, position);
     progress.warn('the source still accepts writes; whatever it commits after the cutover will not reach Shoal');
   }
-  await compareServers(migration);
+  await compareServers(migration, flags.compareAll === true ? undefined : await findVerifiedTables(migration));
   await waitForPosition(migration, await readPosition(source));
   if (!allowsWrites) await requireNoWrites(migration, position);
   await updateState(migration, { phase: 'stopped' });
@@ -59,16 +61,16 @@ async function alterEnabledEvents({ source, state }: Migration): Promise<readonl
   return migrated.map((event) => `ALTER DEFINER = ${quoteAccount(event.definer, quoteString)} EVENT ${sqlName(event)}`);
 }
 
-export async function cutOver(migration: Migration, targetLogin: Login, allowsWrites: boolean): Promise<void> {
+export async function cutOver(migration: Migration, flags: MigrateFlags): Promise<void> {
   const { source, target, progress, state } = migration;
   if (state.phase === 'checking' || state.phase === 'copying') {
     throw new MigrationError('the copy is not complete; run shoal migrate without --cutover first');
   }
-  if (state.phase === 'replicating') await finishReplication(migration, allowsWrites);
+  if (state.phase === 'replicating') await finishReplication(migration, flags);
   await removeChannel(target);
   await raiseAutoIncrementCounters(target, (await readSchema(source, state.selection)).tables);
   const events = await alterEnabledEvents(migration);
-  const statements = await prepareFailback(migration, targetLogin, events);
+  const statements = await prepareFailback(migration, flags, events);
   for (const alter of events) await target.run(`${alter} ENABLE`);
   progress.line(
     `Stopped replication and enabled ${formatCount(events.length, 'event')}. Applications can now write to Shoal.`,

@@ -106,7 +106,7 @@ async function copyAndReplicate(migration: Migration, isResync: boolean): Promis
     await restartChannel(migration);
   } else {
     if (migration.state.phase === 'replicating') await adoptReplicatedObjects(migration);
-    await updateState(migration, { phase: 'copying' });
+    await updateState(migration, { phase: 'copying', verified: undefined });
     await removeChannel(target);
     if (migration.isShoal) await pauseRowExpiry(target);
     await progress.during(
@@ -143,6 +143,7 @@ async function runMigrationSteps(
 ): Promise<void> {
   const { progress } = host;
   if (flags.allowSourceWrites && !flags.cutover) throw new MigrationError('--allow-source-writes needs --cutover');
+  if (flags.compareAll && !flags.cutover) throw new MigrationError('--compare-all needs --cutover');
   const target = await servers.openTarget();
   if (flags.abandon) return abandonMigration(target, progress);
   const migration = await openMigration(host, { servers, target }, url, flags);
@@ -157,7 +158,7 @@ async function runMigrationSteps(
     throw new MigrationError('the migration has already begun; run the command without --check to resume it');
   }
   addExclusions(migration, selectionFromArguments(url, flags), phase === 'copying' || flags.resync === true);
-  if (flags.cutover) await cutOver(migration, flags, flags.allowSourceWrites === true);
+  if (flags.cutover) await cutOver(migration, flags);
   else await copyAndReplicate(migration, flags.resync === true);
 }
 

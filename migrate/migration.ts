@@ -17,7 +17,7 @@ const SOURCE_LOCK_TIMEOUT_SECONDS = 60;
  * source does not receive it again when it follows the target.
  */
 const TARGET_SETTINGS = `sql_log_bin = 0, foreign_key_checks = 0, sql_require_primary_key = 0, sql_safe_updates = 0,
-  max_execution_time = 0, print_identified_with_as_hex = ON`;
+  sql_generate_invisible_primary_key = 0, max_execution_time = 0, print_identified_with_as_hex = ON`;
 /** Each of these exists only in some versions of MySQL or MariaDB. */
 const SOURCE_SETTINGS = [
   'max_execution_time = 0',

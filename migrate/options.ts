@@ -33,6 +33,7 @@ export interface MigrateFlags extends Login {
   readonly resync?: boolean;
   readonly cutover?: boolean;
   readonly allowSourceWrites?: boolean;
+  readonly compareAll?: boolean;
   readonly abandon?: boolean;
 }
 

@@ -33,6 +33,8 @@ export interface Table extends ObjectName {
   /** Tells a table from another one of the same name and definition. */
   readonly createTime: string | undefined;
   readonly columns: readonly Column[];
+  /** The columns of the primary key. It is empty unless that key has the order of `ORDER BY` on them. */
+  readonly key: readonly Column[];
   readonly isTransactional: boolean;
   readonly isPartitioned: boolean;
   readonly estimatedRows: number;
@@ -141,10 +143,25 @@ async function readColumns(server: Connection, databases: readonly string[]): Pr
   return tables;
 }
 
+/** Returns the column names of each primary key. A prefix or a descending part is undefined. */
+async function readPrimaryKeys(
+  server: Connection,
+  databases: readonly string[],
+): Promise<Map<string, (string | undefined)[]>> {
+  const rows = await server.rows(`SELECT TABLE_SCHEMA, TABLE_NAME, COLUMN_NAME, SUB_PART, COLLATION
+    FROM information_schema.STATISTICS WHERE TABLE_SCHEMA ${sqlInList(databases)} AND INDEX_NAME = 'PRIMARY'
+    ORDER BY SEQ_IN_INDEX`);
+  const keys = new Map<string, (string | undefined)[]>();
+  for (const [database = '', name = '', column, prefix, order] of rows)
+    appendTo(keys, sqlName({ database, name }), prefix === undefined && order === 'A' ? column : undefined);
+  return keys;
+}
+
 type TableMetadata = Omit<Table, keyof ObjectName | 'definition' | 'nextId'> & { readonly type: string | undefined };
 
 async function readTableFacts(server: Connection, databases: readonly string[]): Promise<Map<string, TableMetadata>> {
   const columns = await readColumns(server, databases);
+  const primaryKeys = await readPrimaryKeys(server, databases);
   const rows =
     await server.rows(`SELECT TABLE_SCHEMA, TABLE_NAME, TABLE_TYPE, ENGINE, CREATE_TIME, CREATE_OPTIONS, TABLE_ROWS
     FROM information_schema.TABLES WHERE TABLE_SCHEMA ${sqlInList(databases)} AND TABLE_TYPE <> 'VIEW'`);
@@ -153,10 +170,13 @@ async function readTableFacts(server: Connection, databases: readonly string[]):
   const facts = new Map<string, TableMetadata>();
   for (const [database = '', name = '', type, engine, createTime, options = '', count = '0'] of rows) {
     const key = sqlName({ database, name });
+    const own = columns.get(key) ?? [];
+    const parts = primaryKeys.get(key)?.map((part) => own.find((column) => column.name === part)) ?? [];
     facts.set(key, {
       type,
       createTime,
-      columns: columns.get(key) ?? [],
+      columns: own,
+      key: parts.every((part) => part !== undefined) ? parts : [],
       isTransactional: isShoal || engine === 'InnoDB',
       isPartitioned: options.includes('partitioned'),
       estimatedRows: Number(count),

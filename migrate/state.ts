@@ -27,6 +27,16 @@ export interface MigrationState {
   readonly accounts: readonly string[];
   /** The target's `local_infile` before the migration. */
   readonly allowedLocalFiles: boolean;
+  /** The last comparison of all rows, if it has found no difference. */
+  readonly verified?: Verification | undefined;
+}
+
+export interface Verification {
+  /** The end of the target's binlog before the comparison. */
+  readonly file: string;
+  readonly offset: number;
+  /** The row count of each table and a hash of its definition on the source, by its quoted name. */
+  readonly tables: Readonly<Record<string, { readonly rows: number; readonly definition: string }>>;
 }
 
 export async function loadState(target: Connection): Promise<MigrationState | undefined> {

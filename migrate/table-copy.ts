@@ -1,9 +1,9 @@
 /**
  * Makes the rows of a target table equal to those of the source's snapshot.
  *
- * An empty table is filled by one LOAD DATA, which takes the target's bulk path and is atomic. A table that has rows from
- * an earlier snapshot is repaired: both servers group their rows into buckets by row hash, and the buckets whose
- * checksums differ are replaced. This needs no primary key, and no record of how far the earlier attempt came.
+ * Rows are read in the order of the primary key and committed in batches, so an interrupted copy leaves the first rows
+ * of the table. The next attempt repairs those (`table-repair.ts`), and copies the rest. The first batch of an empty
+ * table takes the target's bulk path. Without such a key, that batch is the whole table.
  */
 
 import { Readable } from 'node:stream';
@@ -22,18 +22,15 @@ import { MigrationError, ServerError } from './errors.ts';
 import { encodeRows } from './load-file.ts';
 import type { Column, Table } from './schema.ts';
 import { plainName, sqlName } from './sql-text.ts';
+import { deleteOutdatedRows, keyOrder } from './table-repair.ts';
 import { mayDependOnZone } from './time-zones.ts';
 import { isTypedJson, stringPaths, typedJsonExpression } from './typed-json.ts';
 
 const PACKET_BYTES = 256 * 1024;
 /** The size of one transaction where the bulk path is not available. */
 const TRANSACTION_BYTES = 4 * 1024 * 1024;
-const DELETED_ROWS_PER_TRANSACTION = 50_000;
-const ROWS_PER_CHECKSUM_BUCKET = 8;
-const MIN_CHECKSUM_BUCKETS = 64;
-const MAX_CHECKSUM_BUCKETS = 1 << 17;
-/** If a larger share of the buckets differs, the bulk path is faster than a repair. */
-const MAX_RECOPIED_FRACTION = 0.25;
+/** The size of the first batch, if the copy can resume after it. */
+const BULK_BYTES = 16 * 1024 * 1024;
 
 export interface TableCopy {
   readonly source: Connection;
@@ -62,10 +59,12 @@ async function loadRows(copy: TableCopy, condition: string, isBulk: boolean): Pr
   // A table that has only virtual columns still has rows.
   const values = columns.map(mayDependOnZone(table) ? selectWithZoneOffset : selectExpression).join(', ') || '0';
   const clauses = columns.length === 0 ? '(@unused)' : loadDataClauses(columns);
-  const batches = source.batches(`SELECT ${values} FROM ${name} WHERE ${condition}`);
+  const batches = source.batches(`SELECT ${values} FROM ${name} WHERE ${condition} ${keyOrder(table)}`);
+  const bulkBytes = table.key.length > 0 ? BULK_BYTES : Number.POSITIVE_INFINITY;
+  let maxBytes = isBulk ? bulkBytes : TRANSACTION_BYTES;
   let next = await batches.next();
   async function* file(): AsyncGenerator<Buffer> {
-    for (let sent = 0; !next.done && (isBulk || sent < TRANSACTION_BYTES); next = await batches.next()) {
+    for (let sent = 0; !next.done && sent < maxBytes; next = await batches.next()) {
       const bytes = encodeRows(next.value);
       for (let at = 0; at < bytes.length; at += PACKET_BYTES) yield bytes.subarray(at, at + PACKET_BYTES);
       sent += bytes.length;
@@ -80,6 +79,7 @@ async function loadRows(copy: TableCopy, condition: string, isBulk: boolean): Pr
     const load = target.run(`LOAD DATA LOCAL INFILE 'rows' INTO TABLE ${name} ${clauses}`, stream);
     const { warnings } = await Promise.race([load, sourceFailure]);
     warning ??= warnings[0];
+    maxBytes = TRANSACTION_BYTES;
   }
   return warning;
 }
@@ -119,7 +119,7 @@ async function insertTypedJsonRows(
   return warning;
 }
 
-async function copyRows(copy: TableCopy, condition: string, isBulk: boolean): Promise<void> {
+async function copyRows(copy: TableCopy, conditions: readonly string[], isBulk: boolean): Promise<void> {
   const { source, target, table } = copy;
   const json = storedColumns(table).flatMap((column) =>
     kindOf(column) === 'json' ? quoteIdentifier(column.name) : [],
@@ -127,13 +127,11 @@ async function copyRows(copy: TableCopy, condition: string, isBulk: boolean): Pr
   const isTyped = `(${json.map(isTypedJson).join(' OR ')})`;
   const isZoned = mayDependOnZone(table);
   if (isZoned) await target.run(`SET time_zone = ${quoteString(copy.defaultZone)}`);
-  const warnings =
-    json.length === 0
-      ? [await loadRows(copy, condition, isBulk)]
-      : [
-          await loadRows(copy, `${condition} AND NOT ${isTyped}`, isBulk),
-          await insertTypedJsonRows(copy, json, `${condition} AND ${isTyped}`),
-        ];
+  const warnings: (Warning | undefined)[] = [];
+  for (const condition of conditions) {
+    warnings.push(await loadRows(copy, json.length === 0 ? condition : `${condition} AND NOT ${isTyped}`, isBulk));
+    if (json.length > 0) warnings.push(await insertTypedJsonRows(copy, json, `${condition} AND ${isTyped}`));
+  }
   if (isZoned) await target.run("SET time_zone = '+00:00'");
   const warning = warnings.find((each) => each !== undefined);
   if (warning === undefined) return;
@@ -146,58 +144,21 @@ async function copyRows(copy: TableCopy, condition: string, isBulk: boolean): Pr
   );
 }
 
-/** Returns the row count and the sum of the hashes of each bucket, one after the other. */
-async function bucketChecksums(server: Connection, table: Table, buckets: number): Promise<BigUint64Array> {
-  const sums = new BigUint64Array(2 * buckets);
-  const hash = rowHash(table);
-  const query = `SELECT ${hash} % ${buckets} AS shoal_bucket, COUNT(*), SUM(${hash}) FROM ${sqlName(table)} GROUP BY 1`;
-  for await (const rows of server.batches(query)) {
-    for (const [bucket, count, sum] of rows) sums.set([BigInt(`${count}`), BigInt(`${sum}`)], 2 * Number(`${bucket}`));
-  }
-  return sums;
-}
-
-/** Returns false, without changing anything, if too many rows differ. */
-async function recopyDifferingRows(copy: TableCopy): Promise<boolean> {
-  const { source, target, table } = copy;
-  const name = sqlName(table);
-  const rows = Number(await target.value(`SELECT COUNT(*) FROM ${name}`));
-  const buckets = Math.min(
-    Math.max(Math.ceil(rows / ROWS_PER_CHECKSUM_BUCKET), MIN_CHECKSUM_BUCKETS),
-    MAX_CHECKSUM_BUCKETS,
-  );
-  const [expected, found] = await Promise.all([
-    bucketChecksums(source, table, buckets),
-    bucketChecksums(target, table, buckets),
-  ]);
-  const different: number[] = [];
-  let equalRows = 0;
-  for (let bucket = 0, at = 0; bucket < buckets; bucket++, at += 2) {
-    if (expected[at] === found[at] && expected[at + 1] === found[at + 1]) equalRows += Number(found[at]);
-    else different.push(bucket);
-  }
-  if (different.length > buckets * MAX_RECOPIED_FRACTION) return false;
-  copy.advance(equalRows);
-  if (different.length === 0) return true;
-  const condition = `${rowHash(table)} % ${buckets} IN (${different.join()})`;
-  // All outdated rows are deleted first, because they may hold the unique keys of the new ones.
-  const deletion = `DELETE FROM ${name} WHERE ${condition} LIMIT ${DELETED_ROWS_PER_TRANSACTION}`;
-  while ((await target.run(deletion)).affectedRows === DELETED_ROWS_PER_TRANSACTION);
-  await copyRows(copy, condition, false);
-  return true;
-}
-
 /** Returns whether the table's earlier rows were kept. */
 export async function copyTable(copy: TableCopy): Promise<boolean> {
   const { target, table } = copy;
   const name = sqlName(table);
   try {
-    if ((await target.value(`SELECT 1 FROM ${name} LIMIT 1`)) !== undefined) {
-      if (await recopyDifferingRows(copy)) return true;
-      await target.run(`TRUNCATE TABLE ${name}`);
+    const isEmpty = (await target.value(`SELECT 1 FROM ${name} LIMIT 1`)) === undefined;
+    const repair = isEmpty ? undefined : await deleteOutdatedRows(copy);
+    if (repair === undefined) {
+      if (!isEmpty) await target.run(`TRUNCATE TABLE ${name}`);
+      await copyRows(copy, ['TRUE'], !table.isPartitioned);
+      return false;
     }
-    await copyRows(copy, 'TRUE', !table.isPartitioned);
-    return false;
+    copy.advance(repair.keptRows);
+    await copyRows(copy, repair.missing, false);
+    return true;
   } catch (error) {
     if (!(error instanceof ServerError)) throw error;
     throw new MigrationError(`table ${plainName(table)}: ${error.message}; run the command again to resume`);

@@ -38,6 +38,7 @@ export function addMigrateCommand(program: Command): void {
     .addOption(new Option('--resync', 'repair the copy from a new snapshot').conflicts(['cutover', 'abandon']))
     .addOption(new Option('--cutover', 'wait for zero lag, compare, and stop replication').conflicts('abandon'))
     .option('--allow-source-writes', 'with --cutover: databases that are not migrated are still being written')
+    .option('--compare-all', 'with --cutover: compare all rows again, however long that takes')
     .option('--abandon', 'stop replication and forget the migration; the copied data stays');
   withLoginFlags(command)
     .addHelpText('after', HELP)

@@ -8,6 +8,7 @@ import { runSources } from '../sources/run-sources.ts';
 import { startShoal } from '../sources/servers.ts';
 import { loadWholeDump, surviveBadInput } from './bad-input.ts';
 import { copyAndCompareExactly } from './exact-copy.ts';
+import { moveLargeTable } from './large-move.ts';
 import { moveWithoutGlobalLock } from './managed-move.ts';
 import { moveFromMariaDb } from './mariadb-move.ts';
 import { stayInsideSelection } from './partial-move.ts';
@@ -53,6 +54,7 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
   'bad-input': scenario(surviveBadInput, startSingleServer, () => startSource({ hasGtids: false })),
   partial: scenario(stayInsideSelection, startSingleServer),
   managed: scenario(moveWithoutGlobalLock, startSingleServer),
+  large: scenario(moveLargeTable, startSingleServer),
   exact: scenario(copyAndCompareExactly, () => startShoal({ TZ: 'Asia/Kathmandu' })),
   server: scenario(moveEverything, startSingleServer),
   playground: scenario(moveEverything, startPlayground),
