@@ -108,6 +108,8 @@ export const FEATURES = {
   'schema-load-hints': 28,
   /** Gateways list their metadata locks for each other. */
   'metadata-lock-reports': 28,
+  /** ALTER DATABASE … READ ONLY is stored and enforced. */
+  'read-only-databases': 28,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

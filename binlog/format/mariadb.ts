@@ -41,8 +41,11 @@ const START_TRANSACTION_SUFFIX = /(\n\)) START TRANSACTION(?= |$)/;
 const ACCOUNT_STATEMENT_PATTERN =
   /^\s*(?:(?:create|alter|drop|rename)\s+(?:user|role)|grant|revoke|set\s+(?:password|default\s+role))\b/i;
 
+/** Matches the form in which Shoal logs this option, which MariaDB lacks. */
+const READ_ONLY_DATABASE_PATTERN = /^ALTER DATABASE `(?:[^`]|``)+` READ ONLY = [01]$/;
+
 export function isOmittedForMariaDb({ text }: Pick<QueryEvent, 'text'>): boolean {
-  return ACCOUNT_STATEMENT_PATTERN.test(text);
+  return ACCOUNT_STATEMENT_PATTERN.test(text) || READ_ONLY_DATABASE_PATTERN.test(text);
 }
 
 /** Rewrites a QUERY event to use only collations and syntax that MariaDB supports. */

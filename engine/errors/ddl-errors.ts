@@ -132,4 +132,13 @@ export const ddlErrors = {
       `Table has multiple constraints with the name '${name}'. Please use constraint specific '${clause}' clause.`,
     ),
   tableWithoutVisibleColumn: () => generalError(4028, 'A table must have at least one visible column.'),
+  schemaReadOnly: (database: string) => generalError(3989, `Schema '${database}' is in read only mode.`),
+  gipkColumnExists: () =>
+    generalError(4108, "Failed to generate invisible primary key. Column 'my_row_id' already exists."),
+  gipkAutoIncrementExists: () =>
+    generalError(4109, 'Failed to generate invisible primary key. Auto-increment column already exists.'),
+  gipkColumnAlterNotAllowed: () =>
+    generalError(4110, "Altering generated invisible primary key column 'my_row_id' is not allowed."),
+  dropPkColumnToDropGipk: () =>
+    generalError(4111, 'Please drop primary key column to be able to drop generated invisible primary key.'),
 } as const;

@@ -58,6 +58,13 @@ export const sqlErrors = {
   getErrno: (errno: number, reason: string) =>
     generalError(1030, `Got error ${errno} - '${reason}' from storage engine`),
   conCountError: () => error(1040, '08004', 'Too many connections'),
+  initConnectFailed: (connectionId: number, database: string, user: string, host: string) =>
+    error(
+      1184,
+      '08S01',
+      `Aborted connection ${connectionId} to db: '${database}' user: '${user}' host: '${host}' (init_connect command failed)`,
+    ),
+  serverOfflineMode: () => generalError(3032, 'The server is currently in offline mode'),
   handshakeError: () => error(1043, '08S01', 'Bad handshake'),
   dbAccessDenied: (user: string, host: string, database: string) =>
     error(1044, '42000', `Access denied for user '${user}'@'${host}' to database '${database}'`),

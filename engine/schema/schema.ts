@@ -30,6 +30,8 @@ export interface DatabaseInfo {
   readonly collation: string;
   /** The placement policy of new tables. */
   readonly placement?: { readonly id: number; readonly name: string } | undefined;
+  /** Set by ALTER DATABASE … READ ONLY = 1. */
+  readonly isReadOnly?: true | undefined;
 }
 
 export interface TableInfo {

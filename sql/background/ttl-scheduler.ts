@@ -131,7 +131,10 @@ export class TtlScheduler {
     // After the clock was set back, the planned times are too late.
     if (nowMs < this.#lastPollMs) for (const tracked of this.#trackedTables.values()) tracked.nextCheckMs = 0;
     this.#lastPollMs = nowMs;
-    return [...this.#trackedTables.values()].filter(({ nextCheckMs }) => nextCheckMs <= nowMs);
+    const schema = this.#catalog.snapshot();
+    return [...this.#trackedTables.values()].filter(
+      ({ table, nextCheckMs }) => nextCheckMs <= nowMs && !schema.isReadOnly(table.database),
+    );
   }
 
   #refreshTrackedTables(): void {

@@ -8,7 +8,7 @@ import { type DropTable, nodesOfKind, quoteQualified, statementSource, type Tabl
 import { reportIgnoredClauses } from '../execution/ddl/compatibility/ignored-clauses.ts';
 import { withSessionMeaning } from '../execution/ddl/compatibility/session-meaning.ts';
 import type { RowCopier } from '../execution/ddl/create-table-select.ts';
-import { type DdlContext, qualify, writableDatabase } from '../execution/ddl/ddl-context.ts';
+import { type DdlContext, qualify, storedDatabase } from '../execution/ddl/ddl-context.ts';
 import { withDdlLocks } from '../execution/ddl/ddl-locks.ts';
 import { executeDdl, outcomeWithRowCount } from '../execution/ddl/execute-ddl.ts';
 import { definerOf, routineInfo } from '../execution/ddl/program-statements.ts';
@@ -187,7 +187,7 @@ async function executeTemporaryTableDdl(
   });
   if (statement.kind === 'create-table' || statement.kind === 'create-table-like') {
     const { database } = qualify(context(), statement.table);
-    await tables.addDatabase(writableDatabase({ snapshot: stored }, context(), database).info);
+    await tables.addDatabase(storedDatabase({ snapshot: stored }, context(), database).info);
   }
   const copied = copiedTemporaryRowCount(statement, tables, context());
   const copy: RowCopier = (table, columns, select) => {

@@ -67,8 +67,9 @@ export async function loadThroughShadowTable(
   const timeoutMs = lockTimeoutMs(context);
   const checkInterrupted = (): void => context.evaluation.checkInterrupted();
   return catalog.withExclusiveTableLocks([table.id], { timeoutMs, checkInterrupted }, async () => {
-    const isCurrent = catalog.snapshot().table(database, table.name) === table;
-    if (!isCurrent || !(await isEmpty(catalog, table))) return false;
+    const current = catalog.snapshot();
+    const isCurrent = current.table(database, table.name) === table;
+    if (!isCurrent || current.isReadOnly(database) || !(await isEmpty(catalog, table))) return false;
     const id = await catalog.changeSchema((schema) => schema.reserveId());
     const full: TableInfo = {
       ...table,

@@ -504,6 +504,7 @@ export class SqlPlanner implements StatementPlanner {
       fixedSlots: [],
       needs: environment.needs,
       namedTables: new Set(targets.map(({ table }) => table.id)),
+      isReplay: plan instanceof ReplayPlan,
       plan,
     });
   }

@@ -304,7 +304,12 @@ export const schemaRows: RowProviders = {
   schemata,
   *schemata_extensions(context) {
     for (const row of schemata(context)) {
-      yield { CATALOG_NAME: CATALOG, SCHEMA_NAME: row['SCHEMA_NAME'] ?? null, OPTIONS: '' };
+      const name = String(row['SCHEMA_NAME']);
+      yield {
+        CATALOG_NAME: CATALOG,
+        SCHEMA_NAME: name,
+        OPTIONS: context.catalog.isReadOnly(name) ? 'READ ONLY=1' : '',
+      };
     }
   },
   tables,

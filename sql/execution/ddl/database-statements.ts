@@ -1,7 +1,7 @@
 /** CREATE, ALTER and DROP DATABASE. */
 
 import type { DatabaseId } from '../../../base/index.ts';
-import { type Collation, sqlErrors } from '../../../engine/index.ts';
+import { type Collation, type DatabaseInfo, sqlErrors } from '../../../engine/index.ts';
 import type * as ddl from '../../../parser/index.ts';
 import { checkedCollation } from '../../planning/binder/column-type.ts';
 import { checkReplicaCount, columnarReplicasOf, withColumnarReplicas } from '../../schema/catalog/columnar-replicas.ts';
@@ -12,6 +12,7 @@ import {
   charsetCollation,
   collationOf,
   type DdlContext,
+  storedDatabase,
   throwOrAddNote,
   writableDatabase,
 } from './ddl-context.ts';
@@ -56,17 +57,25 @@ export async function alterDatabase(context: DdlContext, node: ddl.AlterDatabase
   const name = givenOrCurrentDatabase(node.name, context.statement.currentDatabase());
   checkDatabaseName(name);
   if (node.tiflashReplicas !== undefined) return setColumnarReplicas(context, name, node.tiflashReplicas);
+  const { placementPolicy, readOnly } = node.options;
+  if (readOnly === true && !context.features.has('read-only-databases'))
+    throw sqlErrors.notSupportedYet('READ ONLY = 1 before all servers are upgraded');
   logDatabaseChange(context);
-  const { placementPolicy } = node.options;
   const chosen = placementPolicy && resolvePlacementPolicy(context, placementPolicy);
   await changeSchema(context, (schema) => {
-    const { info } = writableDatabase(schema, context, name);
+    const { info } = (mayAlterIfReadOnly(node.options) ? storedDatabase : writableDatabase)(schema, context, name);
     const collation = databaseCollation(context, node.options, collationOf(info));
     const policy = chosen === undefined ? info.placement : chosen.policy;
     const placement = policy && { id: policy.id, name: policy.name };
-    schema.putDatabase({ ...info, charset: collation.charset, collation: collation.name, placement });
+    const isReadOnly: DatabaseInfo['isReadOnly'] = (readOnly ?? info.isReadOnly) || undefined;
+    schema.putDatabase({ ...info, charset: collation.charset, collation: collation.name, placement, isReadOnly });
   });
   return 1;
+}
+
+/** The other options of a read-only database can change only in a statement that makes it writable. */
+function mayAlterIfReadOnly({ readOnly, ...others }: ddl.DatabaseOptions): boolean {
+  return readOnly === false || (readOnly === true && Object.values(others).every((option) => option === undefined));
 }
 
 /** Sets the replica count of the tables that the database has now, all in one schema change. */

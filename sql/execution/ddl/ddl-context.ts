@@ -97,8 +97,23 @@ export function qualify(context: DdlContext, table: ast.TableName): QualifiedNam
   return { database, name: table.name.name };
 }
 
-/** Returns the database to change. Throws 1049 if it does not exist, and 1044 for a virtual schema. */
+/** Throws 3989 for a read-only database. As in MySQL, replication may change it. */
+export function checkNotReadOnly(snapshot: SchemaEdit['snapshot'], { statement }: DdlContext, database: string): void {
+  if (snapshot.isReadOnly(database) && statement.replicatedStep === undefined) throw sqlErrors.schemaReadOnly(database);
+}
+
+/** Like `storedDatabase`, and also throws 3989. */
 export function writableDatabase(
+  schema: Pick<SchemaEdit, 'snapshot'>,
+  context: DdlContext,
+  name: string,
+): CatalogDatabase {
+  checkNotReadOnly(schema.snapshot, context, name);
+  return storedDatabase(schema, context, name);
+}
+
+/** Returns the database to change. Throws 1049 if it does not exist, and 1044 for a virtual schema. */
+export function storedDatabase(
   schema: Pick<SchemaEdit, 'snapshot'>,
   context: DdlContext,
   name: string,

@@ -1,7 +1,7 @@
 /** Determines which tables a DDL statement must lock, and runs it under those metadata locks. */
 
 import { sqlErrors, type TableInfo } from '../../../engine/index.ts';
-import { type AlterTableAction, flashbackTarget, type TableName } from '../../../parser/index.ts';
+import { type AlterDatabase, type AlterTableAction, flashbackTarget, type TableName } from '../../../parser/index.ts';
 import { type Catalog, TableIsChanging } from '../../schema/catalog/catalog.ts';
 import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
 import type { QueueWait } from '../../schema/catalog/lock-queue.ts';
@@ -58,10 +58,14 @@ function tableOfTrigger(
   return trigger && triggerTable(snapshot, trigger);
 }
 
+function affectsAllTables({ tiflashReplicas, options }: AlterDatabase): boolean {
+  return tiflashReplicas !== undefined || options.readOnly === true;
+}
+
 function tableIds(statement: SchemaChange, catalog: Catalog, context: StatementContext): number[] {
   const snapshot = catalog.snapshot();
   const { kind } = statement;
-  if (kind === 'drop-database' || (kind === 'alter-database' && statement.tiflashReplicas !== undefined)) {
+  if (kind === 'drop-database' || (kind === 'alter-database' && affectsAllTables(statement))) {
     const name = statement.name?.name ?? context.currentDatabase() ?? '';
     return [...(snapshot.database(name)?.tables.values() ?? [])].map(({ id }) => id);
   }
@@ -78,8 +82,10 @@ function tableIds(statement: SchemaChange, catalog: Catalog, context: StatementC
 export type RunWithWritersBlocked = <T>(change: () => Promise<T>) => Promise<T>;
 
 /** Returns true for statements that decide themselves when to block writers. */
-function blocksWritersItself({ kind }: SchemaChange): boolean {
-  return kind === 'alter-table' || kind === 'alter-database' || kind === 'create-index' || kind === 'drop-index';
+function blocksWritersItself(statement: SchemaChange): boolean {
+  const { kind } = statement;
+  if (kind === 'alter-database') return statement.options.readOnly !== true;
+  return kind === 'alter-table' || kind === 'create-index' || kind === 'drop-index';
 }
 
 /**

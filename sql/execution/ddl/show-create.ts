@@ -29,13 +29,14 @@ import { engineOf, showCreateOptions } from './table-options.ts';
 import { DISTANCE_NAMES } from './vector-index.ts';
 
 export function showCreateDatabase(
-  info: Pick<DatabaseInfo, 'name' | 'charset' | 'collation'>,
+  info: Pick<DatabaseInfo, 'name' | 'charset' | 'collation' | 'isReadOnly'>,
   ifNotExists: boolean,
 ): string {
   const isDefault = findCharset(info.charset)?.defaultCollation === info.collation && info.charset !== 'utf8mb4';
   const collate = isDefault ? '' : ` COLLATE ${info.collation}`;
   const exists = ifNotExists ? '/*!32312 IF NOT EXISTS*/ ' : '';
-  return `CREATE DATABASE ${exists}${quoteIdentifier(info.name)} /*!40100 DEFAULT CHARACTER SET ${info.charset}${collate} */ /*!80016 DEFAULT ENCRYPTION='N' */`;
+  const readOnly = info.isReadOnly === true ? ' /* READ ONLY = 1 */' : '';
+  return `CREATE DATABASE ${exists}${quoteIdentifier(info.name)} /*!40100 DEFAULT CHARACTER SET ${info.charset}${collate} */ /*!80016 DEFAULT ENCRYPTION='N' */${readOnly}`;
 }
 
 /** Formats a placement policy as a comment that only TiDB executes, or '' if there is none. */

@@ -13,11 +13,13 @@ import { withNewPhysicalIds } from '../../schema/partition/new-ranges.ts';
 import { initializeRowCount } from '../../schema/table/table-scan.ts';
 import { checksForeignKeys } from '../../schema/table/write-session.ts';
 import type { WrittenRow } from '../dml/written-rows.ts';
+import { withGeneratedKey } from './compatibility/generated-key.ts';
 import { logCreatedTable, logTableLike } from './compatibility/logged-table.ts';
 import { validateForMysqlReplicas } from './compatibility/table-checks.ts';
 import { ConstraintNames, renamedTable } from './constraint-names.ts';
 import {
   changeSchema,
+  checkNotReadOnly,
   collationOf,
   type DdlContext,
   nowSeconds,
@@ -72,7 +74,8 @@ function newTable(
   const { info } = writableDatabase(schema, context, database);
   if (isNameTaken(context, schema, node)) return undefined;
   const place = { id: schema.allocateId(), databaseId: info.id, database, name, collation: collationOf(info) };
-  const scoped = withIndexScopes(context, complete(buildTable(context, node, place)), node.partitioning);
+  const declared = complete(buildTable(context, withGeneratedKey(context, node), place));
+  const scoped = withIndexScopes(context, declared, node.partitioning);
   const sharded = withSharding(context, scoped, node.options);
   const defined = withTtlOptions(context, sharded, node.options);
   const options = newOptionsWithPolicy(context, defined.options, node.options, info, isTemporaryTable(defined));
@@ -215,6 +218,7 @@ export async function dropTables(
     const found: TableInfo[] = [];
     const missing: string[] = [];
     for (const { database, name } of names) {
+      checkNotReadOnly(schema.snapshot, context, database);
       const table = schema.table(database, name);
       if (table === undefined || (table.view !== undefined) !== isView) {
         if (table !== undefined && isView) throw sqlErrors.wrongObject(database, name, 'VIEW');

@@ -4,7 +4,7 @@
  */
 
 import { chain, isPromise, type ValueOrPromise } from '../../../base/index.ts';
-import type { TableInfo } from '../../../engine/index.ts';
+import { sqlErrors, type TableInfo } from '../../../engine/index.ts';
 import type { Catalog } from '../../schema/catalog/catalog.ts';
 import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
 import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
@@ -32,6 +32,8 @@ export interface MetadataLockedWriteOptions extends Pick<ExecutablePlan, 'cachea
   /** Tables that its queries read FOR UPDATE or FOR SHARE. */
   readonly lockingReads?: TableLockModes;
   readonly locksReads?: ExecutablePlan['locksReads'];
+  /** As in MySQL, row events may change a read-only database. */
+  readonly isReplay?: boolean;
   readonly plan: Pick<ExecutablePlan, 'execute' | 'readsWholeTable' | 'usage'>;
 }
 
@@ -70,12 +72,15 @@ export function metadataLockedWrite(options: MetadataLockedWriteOptions): Execut
     ...(options.lockingReads ?? []),
     ...written.map(({ table }) => [table.id, 'write'] as const),
   ]);
+  const changed = options.isReplay === true ? [] : written.filter(({ isParent }) => isParent !== true);
   const execute = (statement: StatementContext): ValueOrPromise<StatementOutcome> => {
     for (const { table } of targets) statement.rejectIfUsedByOuterStatement(table);
     return chain(statement.transaction.transactionForWriting(), (transaction) => {
       const wait = lockTables(catalog.metadataLocks, tables, transaction, statement);
       if (isPromise(wait)) return wait.then(() => execute(statement));
-      if (!snapshot.isValidFor(newest())) throw new SchemaChangedError();
+      const schema = newest();
+      if (!snapshot.isValidFor(schema)) throw new SchemaChangedError();
+      for (const { database } of changed) if (schema.isReadOnly(database)) throw sqlErrors.schemaReadOnly(database);
       return plan.execute(statement);
     });
   };

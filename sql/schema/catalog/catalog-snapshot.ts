@@ -100,6 +100,10 @@ export class CatalogSnapshot {
     return this.databases.get(name);
   }
 
+  isReadOnly(database: string): boolean {
+    return this.databases.get(database)?.info.isReadOnly === true;
+  }
+
   hasDatabase(name: string): boolean {
     return this.databases.has(name) || this.virtualSchema(name) !== undefined;
   }

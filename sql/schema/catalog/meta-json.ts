@@ -37,6 +37,7 @@ interface DatabaseJson {
   readonly collate: string;
   readonly state: number;
   readonly policy_ref_info?: { readonly id: number; readonly name: NameJson } | undefined;
+  readonly read_only?: true | undefined;
 }
 
 interface ColumnJson {
@@ -159,6 +160,7 @@ export function encodeDatabase(info: DatabaseInfo): Buffer {
     collate: info.collation,
     state: SCHEMA_STATES_BY_CODE.indexOf('public'),
     policy_ref_info: info.placement && { id: info.placement.id, name: nameJson(info.placement.name) },
+    read_only: info.isReadOnly,
   };
   return encodeRecord(json);
 }
@@ -172,6 +174,7 @@ export function decodeDatabase(bytes: Uint8Array): DatabaseInfo {
     charset: json.charset,
     collation: json.collate,
     ...(policy === undefined ? {} : { placement: { id: policy.id, name: policy.name.O } }),
+    ...(json.read_only === true && { isReadOnly: true }),
   };
 }
 

@@ -31,6 +31,9 @@ const MANDATORY_ROLES_PRIVILEGES: GlobalRequirement = {
   named: 'SYSTEM_VARIABLES_ADMIN or SUPER privileges, as well as the ROLE_ADMIN',
 };
 
+/** Without this, offline mode would lock out the account that turns it on. */
+const OFFLINE_MODE_PRIVILEGES: GlobalRequirement = { kind: 'global', anyOf: ['CONNECTION_ADMIN', 'SUPER'] };
+
 /** Restricted session variables, which affect the binlog, replication or the server's memory. */
 const RESTRICTED_VARIABLES: ReadonlyMap<string, PrivilegeRequirement> = new Map(
   Object.entries({
@@ -72,6 +75,7 @@ export function setStatementPrivileges({
     else if (scope === 'global' || scope === 'persist') needs.push(GLOBAL_VARIABLE_PRIVILEGES);
     else if (restriction !== undefined) needs.push(restriction);
     if (name === 'mandatory_roles') needs.push(MANDATORY_ROLES_PRIVILEGES);
+    if (name === 'offline_mode') needs.push(OFFLINE_MODE_PRIVILEGES);
   }
   return needs;
 }

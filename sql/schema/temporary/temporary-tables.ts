@@ -123,7 +123,7 @@ export class TemporaryTables {
   async addDatabase(database: DatabaseInfo): Promise<void> {
     if (this.catalog.snapshot().database(database.name) !== undefined) return;
     await this.catalog.changeSchema((schema) =>
-      schema.putDatabase({ ...database, id: schema.allocateId() as DatabaseId }),
+      schema.putDatabase({ ...database, id: schema.allocateId() as DatabaseId, isReadOnly: undefined }),
     );
   }
 

@@ -1,7 +1,7 @@
 /** Authenticates accounts and opens sessions. The MySQL and Flight servers enter the SQL layer here. */
 
 import { withTimeout } from '../../../base/index.ts';
-import { type SqlError, sqlErrors } from '../../../engine/index.ts';
+import { SqlError, sqlErrors } from '../../../engine/index.ts';
 import { TransactionError } from '../../../tikv-lite/index.ts';
 import type {
   ConnectionControl,
@@ -17,6 +17,7 @@ import type { RoleSettings } from '../../schema/privilege/roles.ts';
 import type { StatusCounters } from '../../statement/status-counters.ts';
 import { INTERNAL_CONNECTION_ID } from '../monitoring/process-list.ts';
 import { AccountLimits, checkConnections } from '../state/account-limits.ts';
+import { DISCARDING_WRITER } from '../state/capture.ts';
 import type { ServerContext } from '../state/server-context.ts';
 import { roleSettings } from '../variables/role-settings.ts';
 import { ClientSession } from './client-session.ts';
@@ -91,14 +92,16 @@ export class SqlSessionFactory implements SessionFactory {
   }
 
   async open(identity: ConnectionIdentity, control: ConnectionControl): Promise<ClientSession> {
-    const { accounts, activities, sharedPlanner, processes, status } = this.#server;
+    const { accounts, activities, globals, sharedPlanner, processes, status } = this.#server;
     if (!this.#isUpToDate) await this.refreshAccounts();
     const account = this.loaded.match(identity.user, identity.host);
     if (account === undefined) throw sqlErrors.accessDenied(identity.user, identity.host, true);
     const access = new AccountAccess(accounts, account, identity.host, this.#roleSettings);
     const isNew = processes.find(identity.connectionId) === undefined;
     const isFull = isNew && processes.size >= this.maxConnections - 1;
-    if (isFull && !access.hasGlobalPrivilege('CONNECTION_ADMIN', 'SUPER')) {
+    const isAdmin = access.hasGlobalPrivilege('CONNECTION_ADMIN', 'SUPER');
+    if (!isAdmin && globals.number('offline_mode') === 1) throw sqlErrors.serverOfflineMode();
+    if (isFull && !isAdmin) {
       status.counters.add('Connection_errors_max_connections');
       throw sqlErrors.conCountError();
     }
@@ -116,7 +119,29 @@ export class SqlSessionFactory implements SessionFactory {
     activities.of(identity.user, identity.host).connections++;
     status.counters.add('Connections');
     status.noteOpenConnections(processes.size);
+    // An account with an expired password must be able to connect in order to change it.
+    if (!isAdmin && !login.limits.isExpired) await this.#runInitConnect(session, identity);
     return session;
+  }
+
+  /** If a statement of init_connect fails, this closes the session and throws 1184. */
+  async #runInitConnect(session: ClientSession, identity: ConnectionIdentity): Promise<void> {
+    const statements = this.#server.globals.text('init_connect');
+    if (statements.trim() === '') return;
+    try {
+      session.setMultiStatements(true);
+      await session.query(Buffer.from(statements), DISCARDING_WRITER);
+      session.setMultiStatements(false);
+    } catch (error) {
+      await session.close();
+      if (!(error instanceof SqlError)) throw error;
+      const { connectionId, database = 'unconnected', user, host } = identity;
+      this.#server.logger?.warn(
+        { connectionId, user, host, errno: error.errno },
+        'init_connect failed; the connection is closed',
+      );
+      throw sqlErrors.initConnectFailed(connectionId, database, user, host);
+    }
   }
 
   /** Opens a session with root's privileges and no connection, for embedding and for tests. */

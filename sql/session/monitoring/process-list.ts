@@ -41,6 +41,8 @@ export interface Process {
   readonly account: string;
   /** Only others with SYSTEM_USER may kill it. */
   readonly isSystemUser: boolean;
+  /** It stays connected in offline mode. */
+  readonly isConnectionAdmin: boolean;
   database(): string | null;
   command(): ProcessCommand;
   /** The start of the current command, on the monotonic clock. */

@@ -1,4 +1,4 @@
-/** A ResultWriter that buffers a result in memory, for the expressions of SET and for internal statements. */
+/** The ResultWriters of statements without a client, such as the expressions of SET and internal statements. */
 
 import type { Batch, Datum } from '../../../engine/index.ts';
 import type { ResultWriter } from '../../protocol/mysql/session-port.ts';
@@ -25,3 +25,10 @@ export class CapturingWriter implements ResultWriter {
 
   end(): void {}
 }
+
+export const DISCARDING_WRITER: ResultWriter = {
+  ok: () => undefined,
+  columns: () => undefined,
+  rows: () => undefined,
+  end: () => undefined,
+};

@@ -44,6 +44,8 @@ export function tablesToLock(
       throw sqlErrors.noSuchTable(database, name);
     }
     rejectMergeTable(table);
+    if (as.mode === 'write' && schema.isReadOnly(database) && !isTemporaryTable(table))
+      throw sqlErrors.schemaReadOnly(database);
     found.push({ database, table, ...as });
     if (table.view === undefined || depth >= MAX_NESTING_DEPTH) return;
     for (const part of tablesReadByView(table, database)) {

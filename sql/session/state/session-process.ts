@@ -109,6 +109,10 @@ export class SessionProcess implements Process {
     server.logs.logCommand(this.logFields, command, loggedText(text, state));
   }
 
+  get isConnectionAdmin(): boolean {
+    return this.#session.login.access.hasGlobalPrivilege('CONNECTION_ADMIN', 'SUPER');
+  }
+
   get isSystemUser(): boolean {
     return this.#session.login.access.hasGlobalPrivilege('SYSTEM_USER');
   }

@@ -25,15 +25,18 @@ interface GlobalsHost {
   readonly globals: GlobalVariables;
   readonly resources: { setConcurrencyLimit(limit: number): void };
   readonly accounts: { invalidatePrivileges(): void };
+  readonly processes: { all(): readonly { readonly isConnectionAdmin: boolean; kill(target: 'connection'): void }[] };
 }
 
 /** Changes this server's copy of a variable. The caller notifies the logs. */
 export function applyGlobal(
-  { globals, resources, accounts }: GlobalsHost,
+  { globals, resources, accounts, processes }: GlobalsHost,
   definition: VariableDefinition,
   value: Datum,
 ): void {
   globals.set(definition, value);
   if (definition.name === 'innodb_thread_concurrency') resources.setConcurrencyLimit(Number(value));
   if (definition.name === 'mandatory_roles') accounts.invalidatePrivileges();
+  if (definition.name === 'offline_mode' && value === 1)
+    for (const process of processes.all()) if (!process.isConnectionAdmin) process.kill('connection');
 }

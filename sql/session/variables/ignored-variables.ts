@@ -73,8 +73,6 @@ const IGNORED: readonly IgnoredVariables[] = [
     instead: 'there are no proxy users',
   },
   { names: ['partial_revokes'], instead: 'a global privilege cannot be revoked for one database' },
-  { names: ['init_connect'], instead: 'nothing runs when a client connects' },
-  { names: ['offline_mode'], instead: 'clients can still connect' },
   { names: ['require_row_format'], instead: 'all statements are allowed' },
   {
     names: [
@@ -108,7 +106,7 @@ const IGNORED: readonly IgnoredVariables[] = [
     names: ['session_track_gtids', 'session_track_transaction_info'],
     instead: 'this state is not reported to clients',
   },
-  { names: ['sql_generate_invisible_primary_key'], instead: 'no primary key is added to new tables' },
+  { names: ['show_gipk_in_create_table_and_information_schema'], instead: 'generated primary keys are always shown' },
   { names: ['sql_auto_is_null'], instead: 'IS NULL does not find the last inserted row' },
   { names: ['updatable_views_with_limit'], instead: 'views can be updated with LIMIT' },
   { names: ['enable_cascade_triggers'], instead: 'foreign key actions fire no triggers' },
@@ -184,7 +182,7 @@ export const SAFELY_IGNORED_VARIABLES: readonly string[] = `
 
   innodb_monitor_* innodb_print_* innodb_status_output* log_error_* log_raw log_slow_extra log_slow_replica_statements
   log_slow_slave_statements log_statements_unsafe_for_binlog log_timestamps performance_schema_* profiling* slow_launch_time
-  end_markers_in_json explain_json_format_version print_identified_with_as_hex show_gipk_in_create_table_and_information_schema
+  end_markers_in_json explain_json_format_version print_identified_with_as_hex
   show_old_temporals sql_warnings terminology_use_previous
 `
   .trim()

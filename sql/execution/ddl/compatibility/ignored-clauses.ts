@@ -18,9 +18,10 @@ export function reportIgnoredClauses(host: CompatibilityHost, statement: SchemaC
 function ignoredClauses(statement: SchemaChange): readonly IgnoredFeature[] {
   if (statement.kind === 'create-database' || statement.kind === 'alter-database') {
     const { encryption, readOnly } = statement.options;
+    const ignoresReadOnly = readOnly === true && statement.kind === 'create-database';
     return [
       ...(encryption === true ? [{ what: "ENCRYPTION='Y'", instead: NOT_ENCRYPTED }] : []),
-      ...(readOnly === true ? [{ what: 'READ ONLY = 1', instead: 'the database can still be written' }] : []),
+      ...(ignoresReadOnly ? [{ what: 'READ ONLY = 1', instead: 'the database can still be written' }] : []),
     ];
   }
   if (statement.kind !== 'create-table' && statement.kind !== 'alter-table') return [];

@@ -11,13 +11,14 @@ import type { JobRecorder } from '../../../schema/catalog/job-recorder.ts';
 import { valueText } from '../../../schema/partition/partition-value.ts';
 import type { WrittenTable } from '../../../schema/table/row-changer.ts';
 import { hasZonedDefault, tableInZone } from '../../../schema/table/zoned-default.ts';
+import { givenOrCurrentDatabase } from '../../../statement/default-database.ts';
 import type { DefaultClause } from '../column-definition.ts';
 import { type DdlContext, evaluateConstant, findNamed, type QualifiedName } from '../ddl-context.ts';
 import { withReferencedColumns } from '../foreign-key.ts';
 import { autoRandomText, columnLine, defaultClauses, foreignKeyClause, showCreateTable } from '../show-create.ts';
 import { engineOf, isShownOption } from '../table-options.ts';
 import { needsForeignKeyChecksOff } from './foreign-key-columns.ts';
-import { keepGeneratedKeyFirst } from './generated-key.ts';
+import { hasUndeclaredKey, keepGeneratedKeyFirst } from './generated-key.ts';
 import { columnDefinitionsOf, constraintsOf, optionsOf, partitionsOf, type TableStatement } from './ignored-clauses.ts';
 import { instantChangesOf, mayBeInstant } from './instant-columns.ts';
 import {
@@ -166,7 +167,7 @@ export function logDatabaseChange(context: DdlContext): void {
   const { job } = context;
   if (job === undefined) return;
   const editor = editorOf(context, job);
-  const { kind, options } = editor.statement as ddl.CreateDatabase | ddl.AlterDatabase;
+  const { kind, name, options } = editor.statement as ddl.CreateDatabase | ddl.AlterDatabase;
   if (options.encryption === true) editor.omit('encryption');
   editor.omit('read-only');
   const policy = options.placementPolicy;
@@ -174,7 +175,14 @@ export function logDatabaseChange(context: DdlContext): void {
   if (policy !== undefined && (!policy.isInComment || kind === 'alter-database')) editor.omit(policy);
   if (!editor.isEdited) return;
   const isEmpty = kind === 'alter-database' && (options.charset ?? options.collation) === undefined;
-  job.setBinlogRewrite({ statements: isEmpty ? [] : [editor.toString()] });
+  const statements = isEmpty ? [] : [editor.toString()];
+  if (kind === 'alter-database' && options.readOnly !== undefined && context.features.has('read-only-databases')) {
+    // The option gets a statement of its own, which the binlog for MariaDB omits.
+    const database = quoteIdentifier(givenOrCurrentDatabase(name, context.statement.currentDatabase()));
+    if (options.readOnly) statements.push(`ALTER DATABASE ${database} READ ONLY = 1`);
+    else statements.unshift(`ALTER DATABASE ${database} READ ONLY = 0`);
+  }
+  job.setBinlogRewrite({ statements });
 }
 
 /** `table` is the new table, or the one that IF NOT EXISTS found. */
@@ -190,7 +198,8 @@ export function logCreatedTable(context: DdlContext, database: string, table: Ta
   const hasRows = node.as !== undefined || context.loadRows !== undefined;
   // SHOW CREATE TABLE escapes with backslashes.
   const sqlMode = sqlModeWithout(context, /^NO_BACKSLASH_ESCAPES$/);
-  if (!editor.isEdited && (!hasRows || (canLogAsStartTransaction(table) && sqlMode === undefined))) return;
+  const isAsWritten = !editor.isEdited && !hasUndeclaredKey(node, table);
+  if (isAsWritten && (!hasRows || (canLogAsStartTransaction(table) && sqlMode === undefined))) return;
   if (table.view !== undefined) {
     job.setBinlogRewrite({ statements: [] });
     return;
