@@ -1,4 +1,4 @@
-/** The package version must change with each storage or protocol format. docs/upgrade.md records the formats of each version. */
+/** The package version must change with each storage or protocol format. docs/upgrade.md records the current formats. */
 
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
@@ -68,17 +68,17 @@ const FORMATS = {
 
 const root = join(import.meta.dirname, '..', '..', '..');
 
-test('the documented table of storage formats ends with the current release and the formats that it writes', () => {
+test('the documented table of storage formats names the current release and the formats that it writes', () => {
   const page = readFileSync(join(root, 'docs', 'upgrade.md'), 'utf8');
   const section = page.split(/^## /m).find((text) => text.startsWith('Format versions')) ?? '';
-  const lastColumn = [...section.matchAll(/^\| (.+?) \|.* (\S+) \|$/gm)].map(([, name, value]) => [name, value]);
+  const lastColumn = [...section.matchAll(/^\| (.+?) \| (\S+) \|$/gm)].map(([, name, value]) => [name, value]);
   assert.deepEqual(
     Object.fromEntries(lastColumn),
     {
       Format: version.replace(/\d+$/, 'x'),
       ...Object.fromEntries(Object.entries(FORMATS).map(([name, format]) => [name, String(format)])),
     },
-    'raise the version in package.json, and add a column for it to the format table of docs/upgrade.md',
+    'raise the version in package.json, and update the format table of docs/upgrade.md',
   );
 });
 
