@@ -5,7 +5,7 @@
 
 import { fileURLToPath } from 'node:url';
 import { MEGABYTE, realProcesses } from '../base/index.ts';
-import type { ColumnarSettings, QueryWorkerSettings } from '../sql/index.ts';
+import type { ColumnarSettings, HelperSettings } from '../sql/index.ts';
 import type { ChangeFeed } from '../tikv-lite/index.ts';
 import type { ProcessContext } from './run-role.ts';
 
@@ -45,7 +45,7 @@ export function columnarSettings(
 export function queryWorkerSettings(
   { config: { helper }, memory, log }: ProcessContext,
   temporaryDirectory: string,
-): QueryWorkerSettings | undefined {
+): HelperSettings | undefined {
   const { helpers } = memory.plan;
   if (helper.mode === 'off') return undefined;
   return {

@@ -14,7 +14,7 @@ export { addedPrimaryKeyParts } from './execution/ddl/compatibility/logged-prima
 export { showCreateTable } from './execution/ddl/show-create.ts';
 export { READS_TEMPORARY_TABLES_FLAG } from './execution/ddl/statement-job.ts';
 export { ColumnarUnavailableError, deserializeError, serializeError } from './offload/failure.ts';
-export type { QueryWorkerSettings } from './offload/helper-pool.ts';
+export type { HelperSettings } from './offload/helper-pool.ts';
 export type { FragmentStream } from './offload/parts.ts';
 export { openSql, type SqlLayer, type SqlOptions } from './open-sql.ts';
 export { generateRsaPrivateKey } from './protocol/mysql/auth/authenticator.ts';

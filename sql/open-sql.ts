@@ -14,7 +14,7 @@ import { ColumnarRouter } from './columnar/columnar-router.ts';
 import { ColumnarNodes, type ColumnarNodesOptions } from './columnar/nodes/columnar-nodes.ts';
 import { SqlPlanner } from './compiler/sql-planner.ts';
 import { createVirtualSchemas } from './infoschema/virtual-schemas.ts';
-import type { QueryWorkerSettings } from './offload/helper-pool.ts';
+import type { HelperSettings } from './offload/helper-pool.ts';
 import { QueryOffloader } from './offload/offload.ts';
 import { Catalog } from './schema/catalog/catalog.ts';
 import { allTables } from './schema/catalog/catalog-snapshot.ts';
@@ -44,7 +44,7 @@ export interface SqlOptions extends SessionLayerOptions {
   /** Creates the decoder for a connection to a replication source. Without it, this server cannot be a replica. */
   readonly openSourceDecoder?: (() => StreamDecoder) | undefined;
   /** Enables helper processes for expensive queries. Without it, all queries run in this process. */
-  readonly helpers?: QueryWorkerSettings | undefined;
+  readonly helpers?: HelperSettings | undefined;
   /** Enables columnar replicas. */
   readonly columnar?: ColumnarSettings | undefined;
   /** The transport to the cluster's columnar nodes, which hold the replicas if there are any. */

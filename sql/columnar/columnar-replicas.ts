@@ -18,7 +18,7 @@ import {
 import type { TableInfo } from '../../engine/index.ts';
 import type { ChangeFeed, Storage } from '../../tikv-lite/index.ts';
 import { ColumnarUnavailableError } from '../offload/failure.ts';
-import { QueryWorkerHandle } from '../offload/helper-host.ts';
+import { HelperHandle } from '../offload/helper-host.ts';
 import { ReadProxy } from '../offload/read-proxy.ts';
 import type { Catalog, SchemaListener } from '../schema/catalog/catalog.ts';
 import { allTables } from '../schema/catalog/catalog-snapshot.ts';
@@ -100,7 +100,7 @@ export class ColumnarReplicas implements ColumnarStatus {
   readonly #automaticPolicy: AutomaticReplicaPolicy | undefined;
   readonly #evictionTask: PeriodicTask;
   readonly #releaseHistory: (() => void) | undefined;
-  #workerHost: QueryWorkerHandle | undefined;
+  #workerHost: HelperHandle | undefined;
   /** The timer that stops the process once it has no replicas. */
   #idleExitTimer: TimerHandle | undefined;
   #lastReplicaNumber = 0;
@@ -313,7 +313,7 @@ export class ColumnarReplicas implements ColumnarStatus {
 
   // ---- the process ----------------------------------------------------------------------------------------------------
 
-  #ensureWorker(): QueryWorkerHandle {
+  #ensureWorker(): HelperHandle {
     if (this.#workerHost !== undefined) return this.#workerHost;
     const { copiesMegabytes, temporaryDirectory, directory: kept, shard } = this.#settings;
     const moreArguments = [
@@ -327,7 +327,7 @@ export class ColumnarReplicas implements ColumnarStatus {
       directory: `${temporaryDirectory}/columnar-${++this.#startedProcessCount}`,
       moreArguments,
     };
-    const host = new QueryWorkerHandle(this.#env, start, new ReadProxy(this.#env), (_, queries, error) => {
+    const host = new HelperHandle(this.#env, start, new ReadProxy(this.#env), (_, queries, error) => {
       void this.#removeOldFiles();
       for (const query of queries) query.end(new ColumnarUnavailableError(error.message));
       // A process that was stopped on purpose may exit after its successor has taken over the replicas.
@@ -415,7 +415,7 @@ export class ColumnarReplicas implements ColumnarStatus {
     tables: readonly number[],
     ts: Ts,
     { limitMs, checkInterrupted }: CatchUpWaitLimit,
-  ): Promise<QueryWorkerHandle> {
+  ): Promise<HelperHandle> {
     const replicas = tables.map((id) => this.#replicas.get(id));
     const host = this.#workerHost;
     if (host === undefined || replicas.some((replica) => replica?.isReady !== true)) {

@@ -5,7 +5,7 @@
 
 import type { Ts } from '../../base/index.ts';
 import type { TableInfo } from '../../engine/index.ts';
-import type { QueryWorkerHandle } from '../offload/helper-host.ts';
+import type { HelperHandle } from '../offload/helper-host.ts';
 import type { FragmentStarter } from '../offload/parts.ts';
 import type { ShardedReplicas } from '../offload/task.ts';
 import { needsColumnarReplica } from '../schema/catalog/columnar-replicas.ts';
@@ -21,7 +21,7 @@ export interface ColumnarRoute {
     tables: readonly number[],
     ts: Ts,
     waitLimit: CatchUpWaitLimit,
-  ): Promise<{ readonly host: QueryWorkerHandle; readonly nodes?: FragmentStarter | undefined }>;
+  ): Promise<{ readonly host: HelperHandle; readonly nodes?: FragmentStarter | undefined }>;
 }
 
 export class ColumnarRouter implements ColumnarStatus {

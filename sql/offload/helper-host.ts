@@ -36,11 +36,11 @@ export interface QueryInWorker {
   receive(frame: Frame): void;
   /** Ends the query. No more frames will arrive. */
   end(error: unknown): void;
-  restart?(host: QueryWorkerHandle): void;
+  restart?(host: HelperHandle): void;
 }
 
 /** Called when the process has exited, with the queries that were running in it and the error for them. */
-export type WorkerExitHandler = (host: QueryWorkerHandle, queries: readonly QueryInWorker[], error: SqlError) => void;
+export type WorkerExitHandler = (host: HelperHandle, queries: readonly QueryInWorker[], error: SqlError) => void;
 
 export interface WorkerSpawnOptions {
   readonly processes: Processes;
@@ -51,7 +51,7 @@ export interface WorkerSpawnOptions {
   readonly moreArguments?: readonly string[];
 }
 
-export class QueryWorkerHandle {
+export class HelperHandle {
   readonly #env: Env;
   readonly #process: ChildProcess;
   readonly #readProxy: ReadProxy;

@@ -5,11 +5,11 @@
 
 import { type Env, PeriodicTask, type Processes } from '../../base/index.ts';
 import type { SqlError } from '../../engine/index.ts';
-import { type QueryInWorker, QueryWorkerHandle } from './helper-host.ts';
+import { HelperHandle, type QueryInWorker } from './helper-host.ts';
 import { MAX_FAILED_WORKER_STARTS, WORKER_IDLE_TIMEOUT_MS } from './limits.ts';
 import { ReadProxy } from './read-proxy.ts';
 
-export interface QueryWorkerSettings {
+export interface HelperSettings {
   readonly processes: Processes;
   /** The script that a helper runs. It creates a `Helper`. */
   readonly script: string;
@@ -27,13 +27,13 @@ export interface QueryWorkerSettings {
   readonly onDeath?: ((reason: string) => void) | undefined;
 }
 
-export class QueryWorkerPool {
+export class HelperPool {
   readonly #env: Env;
-  readonly #settings: QueryWorkerSettings;
+  readonly #settings: HelperSettings;
   readonly #readProxy: ReadProxy;
-  readonly #workers = new Set<QueryWorkerHandle>();
+  readonly #workers = new Set<HelperHandle>();
   /** The helper with the large heap. It may have exited. */
-  #sharedWorker: QueryWorkerHandle | undefined;
+  #sharedWorker: HelperHandle | undefined;
   /** Stops idle helpers. It runs only while there are helpers. */
   #idleCheckTask: PeriodicTask | undefined;
   #startedWorkerCount = 0;
@@ -42,21 +42,21 @@ export class QueryWorkerPool {
   /** The number of helpers that exited unexpectedly. */
   deaths = 0;
 
-  constructor(env: Env, settings: QueryWorkerSettings) {
+  constructor(env: Env, settings: HelperSettings) {
     this.#env = env;
     this.#settings = settings;
     this.#readProxy = new ReadProxy(env);
   }
 
   /** Returns a helper for a new query. `isAlone` asks for exclusive use, because the query would block others. */
-  acquireWorker(isAlone: boolean): QueryWorkerHandle {
+  acquireWorker(isAlone: boolean): HelperHandle {
     const host = this.#chooseWorker(isAlone);
     if (isAlone) host.isTaken = true;
     return host;
   }
 
   /** Prefers the shared helper, in which a query has the most memory. */
-  #chooseWorker(isAlone: boolean): QueryWorkerHandle {
+  #chooseWorker(isAlone: boolean): HelperHandle {
     const { count, heapMegabytes } = this.#settings.extra;
     const free = [this.#ensureSharedWorker(), ...this.#workers].find(
       (host) => !host.isTaken && (!isAlone || host.runningQueryCount === 0),
@@ -66,7 +66,7 @@ export class QueryWorkerPool {
     return [...this.#workers].reduce((one, other) => (other.runningQueryCount < one.runningQueryCount ? other : one));
   }
 
-  #ensureSharedWorker(): QueryWorkerHandle {
+  #ensureSharedWorker(): HelperHandle {
     if (this.#sharedWorker === undefined || !this.#workers.has(this.#sharedWorker))
       this.#sharedWorker = this.#startWorker(this.#settings.heapMegabytes);
     return this.#sharedWorker;
@@ -82,13 +82,11 @@ export class QueryWorkerPool {
     return this.#ensureSharedWorker().isReady;
   }
 
-  #startWorker(heapMegabytes: number): QueryWorkerHandle {
+  #startWorker(heapMegabytes: number): HelperHandle {
     const { processes, script, temporaryDirectory } = this.#settings;
     const directory = `${temporaryDirectory}/helper-${++this.#startedWorkerCount}`;
     const start = { processes, script, heapMegabytes, directory };
-    const host = new QueryWorkerHandle(this.#env, start, this.#readProxy, (...ending) =>
-      this.#handleWorkerExit(...ending),
-    );
+    const host = new HelperHandle(this.#env, start, this.#readProxy, (...ending) => this.#handleWorkerExit(...ending));
     this.#workers.add(host);
     if (this.#idleCheckTask === undefined) {
       const { timers } = this.#env;
@@ -106,7 +104,7 @@ export class QueryWorkerPool {
    * Handles a helper's death. A query that ran alone gets the error. With several queries the cause is unknown, so each
    * one that has returned no rows is retried with exclusive use of a helper.
    */
-  #handleWorkerExit(host: QueryWorkerHandle, queries: readonly QueryInWorker[], error: SqlError): void {
+  #handleWorkerExit(host: HelperHandle, queries: readonly QueryInWorker[], error: SqlError): void {
     if (!this.#workers.delete(host)) return;
     this.deaths++;
     this.#failedStarts = host.isReady ? 0 : this.#failedStarts + 1;

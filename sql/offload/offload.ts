@@ -10,23 +10,23 @@ import type { ResultWriter } from '../protocol/mysql/session-port.ts';
 import type { PlanOffload } from '../session/state/plan-offload.ts';
 import type { RunningSession, StatementRun } from '../session/state/statement-run.ts';
 import type { ExecutablePlan, StatementOutcome } from '../statement/statement-context.ts';
-import { QueryWorkerPool, type QueryWorkerSettings } from './helper-pool.ts';
+import { HelperPool, type HelperSettings } from './helper-pool.ts';
 import { HEAVY_QUERY_MICROS, MAX_REGEXP_TICKS_WITHOUT_OFFLOAD, MIN_QUERY_MICROS_TO_AWAIT_WORKER } from './limits.ts';
 import { offloadableCpuMicros, type TableRowCountLookup } from './plan-weight.ts';
 import { offloadedQueryFactory } from './relay.ts';
 import { findNonYieldingCalls } from './unsliced-calls.ts';
 
 export class QueryOffloader implements PlanOffload {
-  readonly #settings: QueryWorkerSettings;
+  readonly #settings: HelperSettings;
   readonly #tableRowCount: TableRowCountLookup;
-  readonly helpers: QueryWorkerPool;
+  readonly helpers: HelperPool;
   /** The number of offloaded queries. */
   queries = 0;
 
-  constructor(env: Env, settings: QueryWorkerSettings, tableRows: TableRowCountLookup) {
+  constructor(env: Env, settings: HelperSettings, tableRows: TableRowCountLookup) {
     this.#settings = settings;
     this.#tableRowCount = tableRows;
-    this.helpers = new QueryWorkerPool(env, settings);
+    this.helpers = new HelperPool(env, settings);
   }
 
   execute(

@@ -70,11 +70,11 @@ export class TombstoneRanges {
     const first = this.#nearest(start, end, reverse);
     let at = first;
     for (; start < end; at += step) {
-      const stretch = all[at];
-      if (stretch === undefined || stretch.since > ts || (reverse ? stretch.end < end : stretch.start > start)) break;
-      stretch.usedAt = ++this.#lruClock;
-      if (reverse) end = stretch.start > start ? stretch.start : start;
-      else start = stretch.end < end ? stretch.end : end;
+      const known = all[at];
+      if (known === undefined || known.since > ts || (reverse ? known.end < end : known.start > start)) break;
+      known.usedAt = ++this.#lruClock;
+      if (reverse) end = known.start > start ? known.start : start;
+      else start = known.end < end ? known.end : end;
     }
     const skipped = Math.abs(at - first);
     if (skipped > RANGES_PER_LOOKUP) this.#mergeOlderHalf(reverse ? at + 1 : first, skipped);
@@ -89,10 +89,10 @@ export class TombstoneRanges {
     if (this.#ranges.length === 0 || end === undefined) return undefined;
     const first = this.#nearest(start, end, reverse);
     for (let i = 0; i < RANGES_PER_LOOKUP; i++) {
-      const stretch = this.#ranges[reverse ? first - i : first + i];
-      if (stretch === undefined || stretch.start >= end || stretch.end <= start) break;
-      const edge = reverse ? stretch.end : stretch.start;
-      if (edge > start && edge < end && stretch.since <= ts && stretch.pairs >= MIN_TOMBSTONES_PER_RANGE) return edge;
+      const known = this.#ranges[reverse ? first - i : first + i];
+      if (known === undefined || known.start >= end || known.end <= start) break;
+      const edge = reverse ? known.end : known.start;
+      if (edge > start && edge < end && known.since <= ts && known.pairs >= MIN_TOMBSTONES_PER_RANGE) return edge;
     }
     return undefined;
   }
@@ -128,8 +128,8 @@ export class TombstoneRanges {
 
   /** Once GC has emptied a range, skipping it is no longer worth a seek. */
   #countRemoval(key: Key): void {
-    const stretch = this.#ranges[this.#countRangesEndingBy(key)];
-    if (stretch !== undefined && key >= stretch.start && stretch.pairs > 0) stretch.pairs--;
+    const known = this.#ranges[this.#countRangesEndingBy(key)];
+    if (known !== undefined && key >= known.start && known.pairs > 0) known.pairs--;
   }
 
   #invalidateKey(key: Key): void {
@@ -139,12 +139,12 @@ export class TombstoneRanges {
       else span.end = key;
     }
     const at = this.#countRangesEndingBy(key);
-    const stretch = this.#ranges[at];
-    if (stretch === undefined || key < stretch.start) return;
-    const pairs = stretch.pairs >> 1;
+    const known = this.#ranges[at];
+    if (known === undefined || key < known.start) return;
+    const pairs = known.pairs >> 1;
     const parts = [
-      { ...stretch, end: detachKey(key), pairs },
-      { ...stretch, start: detachKey(nextKey(key)), pairs },
+      { ...known, end: detachKey(key), pairs },
+      { ...known, start: detachKey(nextKey(key)), pairs },
     ];
     this.#replace(at, 1, parts);
   }
@@ -191,7 +191,7 @@ export class TombstoneRanges {
     while (this.#sizeBytes > MAX_BYTES) {
       const byUse = this.#ranges.toSorted((a, b) => a.usedAt - b.usedAt);
       const evicted = new Set(byUse.slice(0, Math.ceil(byUse.length / 4)));
-      this.#ranges = this.#ranges.filter((stretch) => !evicted.has(stretch));
+      this.#ranges = this.#ranges.filter((known) => !evicted.has(known));
       this.#sizeBytes = sizeBytesOf(this.#ranges);
     }
   }

@@ -164,7 +164,7 @@ export class LevelEngine extends LevelReader implements KvEngine {
     this.#scheduleNextBatch();
   }
 
-  protected onCorruption(error: DiskError): void {
+  protected onDamage(error: DiskError): void {
     this.#failure = error;
     this.#options.onDamage?.(error.message);
     if (this.#state === 'closed') return;

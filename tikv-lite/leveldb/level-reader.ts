@@ -80,7 +80,7 @@ export abstract class LevelReader {
   }
 
   /** Called for the first damage that is found. */
-  protected abstract onCorruption(error: DiskError): void;
+  protected abstract onDamage(error: DiskError): void;
 
   /** Called after memtables were dropped, because the SSTables have their writes. */
   protected abstract onMemtablesDropped(): void;
@@ -287,7 +287,7 @@ export abstract class LevelReader {
     this.#marker.record(error, this.#options.onWarning);
     if (this.#corruptionError === undefined) {
       this.#corruptionError = damagedFileError(this.#options.directory, error.table, error.message);
-      this.onCorruption(this.#corruptionError);
+      this.onDamage(this.#corruptionError);
     }
     return this.#corruptionError;
   }

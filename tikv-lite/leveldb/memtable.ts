@@ -100,12 +100,12 @@ export class Memtable {
   }
 
   /** Adds the operation only if its key has an entry, and returns that entry or NO_ENTRY. */
-  overwrite(operation: KeyOperation, place: KeySlice): number {
+  overwrite(operation: KeyOperation, slice: KeySlice): number {
     this.#updateIndex();
     const position = this.#overwriteHint;
     const { entries, count } = this.#leaves[position.leaf]!;
-    const isNext = position.slot < count && this.compare(entries[position.slot]!, place) === 0;
-    if (!isNext && !this.#search(operation.key, place, position)) return NO_ENTRY;
+    const isNext = position.slot < count && this.compare(entries[position.slot]!, slice) === 0;
+    if (!isNext && !this.#search(operation.key, slice, position)) return NO_ENTRY;
     this.#copyOperation(operation);
     return this.#supersede(position, this.#indexedCount++);
   }
@@ -114,21 +114,21 @@ export class Memtable {
     return this.#offsets[ENTRY_OFFSETS * entry + 2]! < 0;
   }
 
-  /** Returns the key's newest entry among the first `visible` ones, or NO_ENTRY. `place` holds the bytes of `key`. */
-  find(key: Key, place: KeySlice, visible: number): number {
+  /** Returns the key's newest entry among the first `visible` ones, or NO_ENTRY. `slice` holds the bytes of `key`. */
+  find(key: Key, slice: KeySlice, visible: number): number {
     const found = this.#searchPosition;
-    return this.seek(key, place, found)
+    return this.seek(key, slice, found)
       ? this.visibleEntry(this.#leaves[found.leaf]!.entries[found.slot]!, visible)
       : NO_ENTRY;
   }
 
   /** Moves `position` behind all smaller keys. Returns whether the key itself is there. */
-  seek(key: Key, place: KeySlice, position: Position): boolean {
+  seek(key: Key, slice: KeySlice, position: Position): boolean {
     this.#updateIndex();
-    return this.#search(key, place, position);
+    return this.#search(key, slice, position);
   }
 
-  #search(key: Key, place: KeySlice, position: Position): boolean {
+  #search(key: Key, slice: KeySlice, position: Position): boolean {
     const leaves = this.#leaves;
     let [low, high] = [1, leaves.length];
     while (low < high) {
@@ -138,10 +138,10 @@ export class Memtable {
     }
     position.leaf = low - 1;
     const { entries, abbreviations, prefixLength, count } = leaves[low - 1]!;
-    writeAbbreviatedKey(place.view, place.keyStart + prefixLength, place.keyEnd, abbreviatedSearchKey, 0);
+    writeAbbreviatedKey(slice.view, slice.keyStart + prefixLength, slice.keyEnd, abbreviatedSearchKey, 0);
     for (low = 0, high = count; low < high; ) {
       const middle = (low + high) >>> 1;
-      const order = compareToSearchKey(abbreviations, middle) || this.compare(entries[middle]!, place);
+      const order = compareToSearchKey(abbreviations, middle) || this.compare(entries[middle]!, slice);
       if (order === 0) {
         position.slot = middle;
         return true;
@@ -234,12 +234,12 @@ export class Memtable {
   }
 
   #indexEntry(entry: number): void {
-    const place = this.#scratchKeySlice;
-    place.view = this.chunkOf(entry).view;
-    place.keyStart = this.#offsets[ENTRY_OFFSETS * entry]!;
-    place.keyEnd = this.#offsets[ENTRY_OFFSETS * entry + 1]!;
-    const position = (this.#insertHints[place.view.getUint8(place.keyStart)] ??= { leaf: 0, slot: 0 });
-    if (this.#belongsAt(position, place) || !this.#search(this.keyOf(entry), place, position)) {
+    const slice = this.#scratchKeySlice;
+    slice.view = this.chunkOf(entry).view;
+    slice.keyStart = this.#offsets[ENTRY_OFFSETS * entry]!;
+    slice.keyEnd = this.#offsets[ENTRY_OFFSETS * entry + 1]!;
+    const position = (this.#insertHints[slice.view.getUint8(slice.keyStart)] ??= { leaf: 0, slot: 0 });
+    if (this.#belongsAt(position, slice) || !this.#search(this.keyOf(entry), slice, position)) {
       this.#insert(position, entry);
       return;
     }

@@ -7,7 +7,7 @@ import { type Env, type PeriodicTask, reportIfBug } from '../../../base/index.ts
 import { COLUMNAR_NODES_TOPIC, type PdAdmin } from '../../../pd/index.ts';
 import { LOST_NOTICE_MS, noticeTriggeredTask } from '../../../tikv-lite/index.ts';
 import { ColumnarUnavailableError } from '../../offload/failure.ts';
-import { QueryWorkerPool, type QueryWorkerSettings } from '../../offload/helper-pool.ts';
+import { HelperPool, type HelperSettings } from '../../offload/helper-pool.ts';
 import type { Catalog } from '../../schema/catalog/catalog.ts';
 import { needsColumnarReplica } from '../../schema/catalog/columnar-replicas.ts';
 import type { ColumnarRoute } from '../columnar-router.ts';
@@ -23,12 +23,12 @@ export interface ColumnarNodesOptions {
   /** The build id. Only nodes of the same build can decode this gateway's queries. */
   readonly build: string;
   /** The helper processes that run the final part of a plan over the rows from all nodes. */
-  readonly helpers: QueryWorkerSettings;
+  readonly helpers: HelperSettings;
 }
 
 export class ColumnarNodes {
   readonly #options: ColumnarNodesOptions;
-  readonly #workerPool: QueryWorkerPool;
+  readonly #workerPool: HelperPool;
   readonly #pollTask: PeriodicTask;
   #nodes: readonly string[] = [];
   /** The status of each node, or undefined if it is unreachable or has a different build or node list. */
@@ -43,7 +43,7 @@ export class ColumnarNodes {
   constructor(options: ColumnarNodesOptions) {
     this.#options = options;
     const { env, catalog, helpers } = options;
-    this.#workerPool = new QueryWorkerPool(env, helpers);
+    this.#workerPool = new HelperPool(env, helpers);
     this.#pollTask = noticeTriggeredTask({
       timers: env.timers,
       notices: catalog.storage.notices,

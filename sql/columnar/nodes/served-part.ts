@@ -5,7 +5,7 @@
 
 import type { ValueOrPromise } from '../../../base/index.ts';
 import { deserializeError } from '../../offload/failure.ts';
-import type { QueryInWorker, QueryWorkerHandle } from '../../offload/helper-host.ts';
+import type { HelperHandle, QueryInWorker } from '../../offload/helper-host.ts';
 import type { Frame } from '../../offload/link.ts';
 import { unpack } from '../../offload/packing.ts';
 import {
@@ -28,13 +28,13 @@ const END_MESSAGE_TAG = Buffer.of(FRAGMENT_END_TAG);
 export class ServedPlanFragment implements QueryInWorker {
   readonly body: readonly Uint8Array[];
   readonly openCalls = new Set<number>();
-  readonly #host: QueryWorkerHandle;
+  readonly #host: HelperHandle;
   readonly #openFragments: OpenFragmentStreams;
   readonly #consumer: FragmentConsumer;
   isOver = false;
 
   /** `nodes` starts the fragments that this fragment requests from other nodes. */
-  constructor(query: Uint8Array, host: QueryWorkerHandle, nodes: FragmentStarter, consumer: FragmentConsumer) {
+  constructor(query: Uint8Array, host: HelperHandle, nodes: FragmentStarter, consumer: FragmentConsumer) {
     this.body = [query];
     this.#host = host;
     this.#openFragments = new OpenFragmentStreams(nodes);

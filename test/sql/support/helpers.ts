@@ -6,12 +6,12 @@
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { realProcesses } from '../../../base/index.ts';
-import type { QueryWorkerSettings } from '../../../sql/index.ts';
+import type { HelperSettings } from '../../../sql/index.ts';
 
 const HEAP_MEGABYTES = 512;
 
 /** The program of `cli/`, under tests. */
-export const helperSettings: QueryWorkerSettings = {
+export const helperSettings: HelperSettings = {
   processes: realProcesses,
   script: join(import.meta.dirname, '..', '..', '..', 'cli', 'helper.js'),
   heapMegabytes: HEAP_MEGABYTES,

@@ -17,8 +17,8 @@ const LARGE_SCAN_PAIRS = 512;
 export class ScanRequest {
   readonly start: Key;
   readonly end: Key | undefined;
-  readonly startPlace: KeySlice;
-  readonly endPlace: KeySlice | undefined;
+  readonly startSlice: KeySlice;
+  readonly endSlice: KeySlice | undefined;
   /** All keys of the range share this many bytes. */
   readonly shared: number;
   readonly limit: number;
@@ -29,8 +29,8 @@ export class ScanRequest {
   constructor({ start, end }: KeyRange, limit: number, reverse: boolean) {
     this.start = start;
     this.end = end;
-    this.startPlace = keySliceOf(start);
-    this.endPlace = end === undefined ? undefined : keySliceOf(end);
+    this.startSlice = keySliceOf(start);
+    this.endSlice = end === undefined ? undefined : keySliceOf(end);
     this.shared = end === undefined ? 0 : commonPrefixLength(start, end);
     this.limit = limit;
     this.step = reverse ? -1 : 1;

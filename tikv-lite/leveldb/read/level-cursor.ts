@@ -89,26 +89,26 @@ export class LevelCursor extends Cursor {
       return;
     }
     const table = this.#level[this.#sstableIndex]!;
-    const { start, startPlace, end, endPlace, step } = this.request;
-    this.#firstBlock = table.blockOf(start, startPlace);
+    const { start, startSlice, end, endSlice, step } = this.request;
+    this.#firstBlock = table.blockOf(start, startSlice);
     this.#lastBlock =
-      end === undefined || endPlace === undefined
+      end === undefined || endSlice === undefined
         ? table.index.blocks - 1
-        : table.blockOf(end, endPlace, this.#firstBlock);
+        : table.blockOf(end, endSlice, this.#firstBlock);
     this.#blockIndex = step > 0 ? this.#firstBlock : this.#lastBlock;
   }
 
   #enterBlock(table: SstableReader, cached: Slab): void {
     const { step } = this.request;
     const block = this.#blockIndex;
-    const startPlace = block === this.#firstBlock ? this.request.startPlace : undefined;
-    const endPlace = block === this.#lastBlock ? this.request.endPlace : undefined;
-    let { slab, first, end } = table.entries(block, cached, startPlace, endPlace);
+    const startSlice = block === this.#firstBlock ? this.request.startSlice : undefined;
+    const endSlice = block === this.#lastBlock ? this.request.endSlice : undefined;
+    let { slab, first, end } = table.entries(block, cached, startSlice, endSlice);
     // The previous table may end with a newer version of the first key.
     const followsTable = block === 0 && this.#sstableIndex > this.#firstTable;
     if (followsTable && this.#level[this.#sstableIndex - 1]!.largestKey === table.smallestKey) first++;
-    if (startPlace !== undefined) first = findEntry(slab, startPlace, first, end);
-    if (endPlace !== undefined) end = findEntry(slab, endPlace, first, end);
+    if (startSlice !== undefined) first = findEntry(slab, startSlice, first, end);
+    if (endSlice !== undefined) end = findEntry(slab, endSlice, first, end);
     this.#setSlab(slab);
     this.#firstEntry = first;
     this.#endEntry = end;

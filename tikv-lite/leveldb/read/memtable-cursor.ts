@@ -20,11 +20,11 @@ export class MemtableCursor extends Cursor {
   load(): undefined {
     const memtable = this.#memtable;
     const position = this.#position;
-    const { start, startPlace, end, endPlace, step } = this.request;
+    const { start, startSlice, end, endSlice, step } = this.request;
     if (step > 0) {
-      memtable.seek(start, startPlace, position);
+      memtable.seek(start, startSlice, position);
       position.slot--;
-    } else if (end !== undefined && endPlace !== undefined) memtable.seek(end, endPlace, position);
+    } else if (end !== undefined && endSlice !== undefined) memtable.seek(end, endSlice, position);
     else {
       position.leaf = memtable.leaves.length - 1;
       position.slot = memtable.leaves[position.leaf]!.count;
@@ -75,8 +75,8 @@ export class MemtableCursor extends Cursor {
   }
 
   #isInRange(entry: number): boolean {
-    const { startPlace, endPlace, step } = this.request;
-    if (step < 0) return this.#memtable.compare(entry, startPlace) >= 0;
-    return endPlace === undefined || this.#memtable.compare(entry, endPlace) < 0;
+    const { startSlice, endSlice, step } = this.request;
+    if (step < 0) return this.#memtable.compare(entry, startSlice) >= 0;
+    return endSlice === undefined || this.#memtable.compare(entry, endSlice) < 0;
   }
 }

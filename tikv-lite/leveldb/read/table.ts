@@ -140,9 +140,9 @@ export class SstableReader {
   }
 
   /** Returns the block in which a key belongs, or the first or last block if it is outside of the table. */
-  blockOf(key: Key, place: KeySlice, likely?: number): number {
+  blockOf(key: Key, slice: KeySlice, likely?: number): number {
     if (key <= this.smallestKey) return 0;
-    return key > this.largestKey ? this.index.blocks - 1 : this.index.blockOf(place, likely);
+    return key > this.largestKey ? this.index.blocks - 1 : this.index.blockOf(slice, likely);
   }
 
   mayContain(block: number, hash: number): boolean {

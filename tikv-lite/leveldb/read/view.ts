@@ -117,28 +117,28 @@ export class LsmReadView {
   }
 
   #lookUp(key: Key): LookupResult {
-    const place = scratchSliceOf(key);
+    const slice = scratchSliceOf(key);
     for (let age = 0; age < this.memtables.length; age++) {
       const memtable = this.memtables[age]!;
-      const entry = memtable.find(key, place, this.#visibleMemtableEntries(age));
+      const entry = memtable.find(key, slice, this.#visibleMemtableEntries(age));
       if (entry !== NO_ENTRY) return valueAt(memtable.chunkOf(entry), entry);
     }
-    return this.#lookUpFrom(0, key, place);
+    return this.#lookUpFrom(0, key, slice);
   }
 
-  #lookUpFrom(firstLevel: number, key: Key, place: KeySlice): LookupResult {
+  #lookUpFrom(firstLevel: number, key: Key, slice: KeySlice): LookupResult {
     const { levels } = this.version;
-    const hash = bloomHash(place);
+    const hash = bloomHash(slice);
     for (let level = firstLevel; level < levels.length; level++) {
       const tables = levels[level]!;
       const at = firstTableFrom(tables, key);
       if (at === tables.length || key < tables[at]!.smallestKey) continue;
       const table = tables[at]!;
-      const block = table.blockOf(key, place);
+      const block = table.blockOf(key, slice);
       if (!table.mayContain(block, hash)) continue;
       const slab = table.cachedSlab(block);
       if (slab === undefined) return new CacheMiss(level, table, block);
-      const value = findValueInBlock(slab, table, block, place);
+      const value = findValueInBlock(slab, table, block, slice);
       if (value !== null) return value;
     }
     return undefined;
@@ -146,9 +146,9 @@ export class LsmReadView {
 
   #resumeLookup(key: Key, { level, table, block }: CacheMiss, stored: StoredBlocks): LookupResult {
     const slab = table.cachedSlab(block) ?? table.load(stored, block, false);
-    const place = scratchSliceOf(key);
-    const value = findValueInBlock(slab, table, block, place);
-    return value === null ? this.#lookUpFrom(level + 1, key, place) : value;
+    const slice = scratchSliceOf(key);
+    const value = findValueInBlock(slab, table, block, slice);
+    return value === null ? this.#lookUpFrom(level + 1, key, slice) : value;
   }
 
   /** `miss` is the result for the first key that has no value yet. */
