@@ -220,7 +220,12 @@ export const SOAK = [
   script('isolation-tikv-only', 20, 'test:isolation scenarios --on tikv --jobs 3', ALONE),
   timed('copies-cluster', 15, 'test:ecosystem copies --cluster', ALONE),
   script('cdc-nodes', 20, 'test:ecosystem cdc --source nodes', ALONE),
-  script('migrate-more', 15, 'test:ecosystem migrate bad-input partial managed large exact mariadb playground shoal', ALONE),
+  script(
+    'migrate-more',
+    15,
+    'test:ecosystem migrate bad-input partial managed large exact mariadb playground shoal',
+    ALONE,
+  ),
   ...external(),
   ...['cluster', 'no-shortcuts', 'spilling', 'helper', 'columns-small', 'columns-spilling'].map((mode) =>
     corpus(mode, 5),
