@@ -62,9 +62,9 @@ export class GrpcColumnarTransport implements NodeTransport {
     return JSON.parse(status) as NodeStatus;
   }
 
-  start(address: string, { nodes, build, tables, ts, patienceMs, query }: FragmentRequest): FragmentStream {
+  start(address: string, { nodes, shard, build, tables, ts, patienceMs, query }: FragmentRequest): FragmentStream {
     const patience = Number.isFinite(patienceMs) ? BigInt(patienceMs) : 0n;
-    const request = { nodes: [...nodes], build, tables: tables.map(BigInt), ts, patienceMs: patience, query };
+    const request = { nodes: [...nodes], shard, build, tables: tables.map(BigInt), ts, patienceMs: patience, query };
     return partialResultStream(address, this.#client(address).run(request));
   }
 

@@ -1,5 +1,5 @@
 /**
- * `shoal columnar`: a node that holds one shard of the cluster's columnar replicas and executes query fragments for the
+ * `shoal columnar`: a node that holds shards of the cluster's columnar replicas and executes query fragments for the
  * gateways.
  */
 
@@ -55,9 +55,9 @@ export async function openRole(parts: ProcessContext, opened: ResourceStack): Pr
     }).catch(rethrowAsConfigError),
   );
   const running = node;
-  memory.trackProcessUsage('columnar', () => [running.replicas?.processId]);
+  memory.trackProcessUsage('columnar', () => [running.shards.processId]);
   const metrics = new Metrics();
-  exportMetric(metrics, 'shoal_columnar_copies', () => running.replicas?.readyCount ?? 0);
+  exportMetric(metrics, 'shoal_columnar_copies', () => running.shards.readyCount);
   const health = async (): Promise<void> => void (await storage.currentTs());
   const role = { role: 'Columnar node', metrics, status: () => ({ columnar: running.status() }), health };
   const source = server.registerRole({ ...role, type: 'tiflash', tables: ['columnar', 'helper'] }, opened);

@@ -1,6 +1,6 @@
 /**
  * The list of nodes that hold columnar replicas, in the order in which they joined. A node's position in the list
- * determines which shard of the rows it holds (see `sql/columnar`). The list therefore changes only when a node joins
+ * determines which shards of the rows it holds (see `sql/columnar`). The list therefore changes only when a node joins
  * or is removed.
  */
 

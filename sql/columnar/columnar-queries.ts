@@ -1,7 +1,7 @@
 /**
  * Runs query plans on columnar replicas. It waits until the replicas have caught up to the query's timestamp, and then
- * sends them the plan. If they are unavailable or short of memory, the query falls back to the row store, unless the
- * session allows only columnar reads.
+ * sends them the plan. If a columnar node fails, the query starts again on other copies. If the replicas are unavailable
+ * or short of memory, it falls back to the row store, unless the session allows only columnar reads.
  */
 
 import { chain, defined, type Logger, memoized, type ValueOrPromise } from '../../base/index.ts';
@@ -56,8 +56,8 @@ export class ColumnarQueries implements PlanOffload {
     const execution = { plan, run, session, writer };
     return chain(run.transaction.consistentReader(), (reader) => {
       const ts = run.transaction.committedReadTs;
-      const route = this.#columnarRouter.route();
-      const relay =
+      let route = this.#columnarRouter.route(plan.columnarTables);
+      let relay =
         ts === undefined ? undefined : offloadedQueryFactory(execution, { columnsAt: ts, spread: route.spread });
       if (route.spread !== undefined && allowsRowStore(run) && scansReplicaPerOuterRow(plan.physical)) {
         return this.#executeOnRowStore(execution, 'a part of the query is computed for each row');
@@ -69,8 +69,15 @@ export class ColumnarQueries implements PlanOffload {
         start: async () => {
           const limitMs = allowsRowStore(run) ? MAX_LAG_WAIT_MS : Number.POSITIVE_INFINITY;
           const waitLimit = { limitMs, checkInterrupted: () => run.checkInterrupted() };
-          const { host, nodes } = await route.reach(plan.columnarTables, ts, waitLimit);
-          return relay(host, reader, nodes);
+          const { host, nodes } = await route.reach(ts, waitLimit);
+          return defined(relay, 'the plan can be sent')(host, reader, nodes);
+        },
+        failover: (error) => {
+          const other = route.failover?.(error);
+          if (other === undefined) return false;
+          route = other;
+          relay = offloadedQueryFactory(execution, { columnsAt: ts, spread: other.spread });
+          return true;
         },
         rows: (reason) => this.#executeOnRowStore(execution, reason),
         outOfMemory: (hasReturnedRows) => {
@@ -97,7 +104,7 @@ export class ColumnarQueries implements PlanOffload {
     // A count of 0 may mean that it is not known.
     if (!probe.isForced && rows > 0 && rows < MIN_VECTOR_SEARCH_ROWS) return undefined;
     if (!readEngines(run.variable('tidb_isolation_read_engines').value).columns) return undefined;
-    const batches = await searchReplicas(this.#columnarRouter.route(), request, run, session).catch(
+    const batches = await searchReplicas(this.#columnarRouter.route([table.id]), request, run, session).catch(
       (error: unknown) => {
         if (!isOutOfMemory(error)) throw error;
         this.#logOutOfMemory([table.id], true);
@@ -136,6 +143,8 @@ function allowsRowStore(run: StatementRun): boolean {
 interface ColumnarAndRowEngines {
   /** Rejects with ColumnarUnavailableError. */
   start(): Promise<Operator>;
+  /** Returns whether other copies can serve the query. If so, the next `start` uses them. */
+  failover(error: ColumnarUnavailableError): boolean;
   /** Runs the query on the row store. Throws if the session forbids that. */
   rows(reason: string): ValueOrPromise<StatementOutcome>;
   /** Called when the replicas run out of memory. Returns whether the query may run again on the row store. */
@@ -161,7 +170,7 @@ class ColumnarQuery implements Operator {
       this.#source = await this.#engines.start();
       await this.#source.open();
     } catch (error) {
-      await this.#fallBackToRowStore(error);
+      await this.#startAgain(error);
     }
   }
 
@@ -173,19 +182,23 @@ class ColumnarQuery implements Operator {
       return batch;
     } catch (error) {
       if (this.#readsRowStore) throw error;
-      await this.#fallBackToRowStore(error);
+      await this.#startAgain(error);
       return this.next();
     }
   }
 
-  /** Falls back to the row store if the replicas are unavailable or out of memory before the first row. Otherwise rethrows. */
-  async #fallBackToRowStore(error: unknown): Promise<void> {
+  /**
+   * Continues on other copies or on the row store, if the replicas are unavailable or out of memory before the first row.
+   * Otherwise rethrows.
+   */
+  async #startAgain(error: unknown): Promise<void> {
     const fallsBack = isOutOfMemory(error)
       ? this.#engines.outOfMemory(this.#hasReturnedRows)
       : error instanceof ColumnarUnavailableError && !this.#hasReturnedRows;
     if (!fallsBack) throw error;
     await this.#source?.close();
     this.#source = undefined;
+    if (error instanceof ColumnarUnavailableError && this.#engines.failover(error)) return this.open();
     const outcome = await this.#engines.rows((error as Error).message);
     if (outcome.kind !== 'rows') throw new Error(`a query with ${this.output.length} columns returned no result set`);
     this.#source = outcome.source;

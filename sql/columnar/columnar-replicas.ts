@@ -1,13 +1,12 @@
 /**
- * Manages the columnar replicas of this server. All replicas live in one child process, which starts with the first
- * replica. If the process dies, it is restarted and its replicas are rebuilt.
+ * Manages the columnar replicas of this server, or one shard of them on a columnar node. They live in a child process.
+ * If the process dies, it is restarted and its replicas are rebuilt.
  */
 
 import { join } from 'node:path';
 import {
   type Env,
   PeriodicTask,
-  type Processes,
   recoverWith,
   reportIfBug,
   type TemporaryFiles,
@@ -18,8 +17,7 @@ import {
 import type { TableInfo } from '../../engine/index.ts';
 import type { ChangeFeed, Storage } from '../../tikv-lite/index.ts';
 import { ColumnarUnavailableError } from '../offload/failure.ts';
-import { HelperHandle } from '../offload/helper-host.ts';
-import { ReadProxy } from '../offload/read-proxy.ts';
+import type { HelperHandle } from '../offload/helper-host.ts';
 import type { Catalog, SchemaListener } from '../schema/catalog/catalog.ts';
 import { allTables } from '../schema/catalog/catalog-snapshot.ts';
 import { needsColumnarReplica } from '../schema/catalog/columnar-replicas.ts';
@@ -32,39 +30,15 @@ import {
   FIRST_RETRY_MS,
   KILL_CHECK_INTERVAL_MS,
   MAX_RETRY_MS,
-  QUERY_CANCEL_TIMEOUT_MS,
-  WORKER_IDLE_EXIT_MS,
 } from './limits.ts';
 import type { NodeTableStatus } from './nodes/node-status.ts';
 import { type KeepFilesPredicate, ReplicaFeeder } from './replica-feeder.ts';
-import {
-  decodeReplicaAck,
-  IN_MEMORY,
-  type ReplicaAck,
-  type ReplicaSize,
-  tableIdOfDirectory,
-} from './replica-frames.ts';
-import { type Shard, shardText } from './shard.ts';
+import { type ReplicaSize, tableIdOfDirectory } from './replica-frames.ts';
+import { type ReplicaOwner, ReplicaProcess, type ReplicaProcessSettings } from './replica-process.ts';
+import { directoryOfShard, type Shard } from './shard.ts';
 
-export interface ColumnarSettings {
+export interface ColumnarSettings extends ReplicaProcessSettings {
   readonly feed: ChangeFeed;
-  readonly processes: Processes;
-  /** The script that the process runs. It creates a `Helper` with `ReplicaStore`. */
-  readonly script: string;
-  readonly heapMegabytes: number;
-  /** The memory quota of all replicas together, in addition to the heap. What exceeds it is read from files. */
-  readonly copiesMegabytes: number;
-  /** The number of threads that queries may use together. If it is 0 or absent, the number of cores decides. */
-  readonly threads?: number | undefined;
-  readonly temporaryDirectory: string;
-  /**
-   * A directory, used for nothing else, in which replicas are persisted. Without it, they are rebuilt after a restart.
-   */
-  readonly directory?: string | undefined;
-  /** Without `directory`, segments are kept in memory instead of the temporary directory. */
-  readonly isInMemory?: boolean | undefined;
-  /** The shard of each table that is stored here. If absent, all rows are. */
-  readonly shard?: Shard | undefined;
   /**
    * Spill files for large transactions that are not yet committed or rolled back. Without them, replicas lag while such
    * a transaction commits.
@@ -76,6 +50,14 @@ export interface ColumnarSettings {
   readonly onAutomatic?: ((table: string, hasReplica: boolean, reason: string) => void) | undefined;
   /** Called when a replica fails. The replica is then rebuilt. */
   readonly onFailure?: ((table: string, reason: string) => void) | undefined;
+}
+
+/** One of the shards that a columnar node holds. */
+export interface ShardAssignment {
+  readonly shard: Shard;
+  readonly process: ReplicaProcess;
+  /** Returns whether the node keeps this shard of a table that needs a replica. */
+  holds(table: TableInfo): boolean;
 }
 
 /** Limits how long a query waits for its replicas to catch up. */
@@ -92,29 +74,34 @@ export class ColumnarReplicas implements ColumnarStatus {
   readonly #settings: ColumnarSettings;
   /** By table id. */
   readonly #replicas = new Map<number, ReplicaFeeder>();
-  /** The receivers of acknowledgements, by replica number. */
-  readonly #ackHandlers = new Map<number, (ack: ReplicaAck) => void>();
   /** The tables whose replica has failed and is waiting to be rebuilt. */
   readonly #failures = new Map<number, TimerHandle>();
   /** The policy for automatic replicas, or undefined if they are disabled. */
   readonly #automaticPolicy: AutomaticReplicaPolicy | undefined;
   readonly #evictionTask: PeriodicTask;
   readonly #releaseHistory: (() => void) | undefined;
-  #workerHost: HelperHandle | undefined;
-  /** The timer that stops the process once it has no replicas. */
-  #idleExitTimer: TimerHandle | undefined;
-  #lastReplicaNumber = 0;
-  #startedProcessCount = 0;
+  readonly #assignment: ShardAssignment | undefined;
+  readonly #process: ReplicaProcess;
+  readonly #owner: ReplicaOwner = {
+    needsProcess: () => this.#replicas.size + this.#failures.size > 0,
+    exited: (error) => {
+      void this.#removeOldFiles();
+      if (error !== undefined) for (const replica of [...this.#replicas.values()]) replica.fail(error);
+    },
+  };
   #isClosed = false;
   #isSuspended = false;
   /** Changes whenever a table gains or loses its replica. */
   epoch = 0;
 
-  constructor(env: Env, storage: Storage, catalog: Catalog, settings: ColumnarSettings) {
+  constructor(env: Env, storage: Storage, catalog: Catalog, settings: ColumnarSettings, assignment?: ShardAssignment) {
     this.#env = env;
     this.#storage = storage;
     this.#catalog = catalog;
     this.#settings = settings;
+    this.#assignment = assignment;
+    this.#process = assignment?.process ?? new ReplicaProcess(env, settings);
+    this.#process.owners.add(this.#owner);
     this.#automaticPolicy = settings.automatic && new AutomaticReplicaPolicy(settings.automatic);
     this.#evictionTask = new PeriodicTask({
       timers: env.timers,
@@ -141,7 +128,7 @@ export class ColumnarReplicas implements ColumnarStatus {
   };
 
   #needsReplica(table: TableInfo): boolean {
-    return needsColumnarReplica(table) || this.isAutomatic(table.id);
+    return (needsColumnarReplica(table) || this.isAutomatic(table.id)) && this.#assignment?.holds(table) !== false;
   }
 
   /**
@@ -149,9 +136,9 @@ export class ColumnarReplicas implements ColumnarStatus {
    * instead.
    */
   async #removeOldFiles(): Promise<void> {
-    const { directory } = this.#settings;
     const { disk } = this.#env;
-    if (directory === undefined || this.#isClosed) return;
+    if (this.#settings.directory === undefined || this.#isClosed) return;
+    const directory = join(this.#settings.directory, directoryOfShard(this.#assignment?.shard));
     try {
       for (const name of await disk.list(directory)) {
         const id = tableIdOfDirectory(name);
@@ -192,9 +179,12 @@ export class ColumnarReplicas implements ColumnarStatus {
     for (const table of wanted.values()) {
       if (!this.#replicas.has(table.id) && !this.#failures.has(table.id)) this.#createReplica(table, 0);
     }
-    if (this.#replicas.size + this.#failures.size > 0) this.#cancelIdleExit();
-    else if (this.#workerHost !== undefined)
-      this.#idleExitTimer ??= this.#env.timers.after(WORKER_IDLE_EXIT_MS, () => this.#stopWorkerProcess());
+    this.#process.stopIfUnneeded();
+  }
+
+  /** Creates and drops replicas after the results of `ShardAssignment.holds` have changed. */
+  reassign(): void {
+    this.#reconcileReplicas();
   }
 
   /** Suspends the local replicas while columnar nodes hold the replicas, or resumes them. */
@@ -204,25 +194,19 @@ export class ColumnarReplicas implements ColumnarStatus {
   }
 
   #createReplica(table: TableInfo, failures: number): void {
-    const host = this.#ensureWorker();
+    const connect = this.#process.connector();
     const replica = new ReplicaFeeder(table, {
       env: this.#env,
       storage: this.#storage,
       feed: this.#settings.feed,
       temporaryFiles: this.#settings.temporaryFiles,
       mayResume: failures === 0 && this.#settings.directory !== undefined,
-      connect: (onAck) => {
-        const number = ++this.#lastReplicaNumber;
-        this.#ackHandlers.set(number, (ack) => {
+      shard: this.#assignment?.shard,
+      connect: (onAck) =>
+        connect((ack) => {
           onAck(ack);
           if (this.isAutomatic(table.id)) this.#evictAutomaticReplicas();
-        });
-        return {
-          number,
-          send: (...parts) => host.sendToReplica(number, ...parts),
-          close: () => this.#ackHandlers.delete(number),
-        };
-      },
+        }),
       changed: () => this.epoch++,
       failed: (reason, readyMs) =>
         this.#onReplicaFailed(replica.table, reason, readyMs > BACKOFF_RESET_MS ? 0 : failures),
@@ -311,50 +295,8 @@ export class ColumnarReplicas implements ColumnarStatus {
     this.#reconcileReplicas();
   }
 
-  // ---- the process ----------------------------------------------------------------------------------------------------
-
-  #ensureWorker(): HelperHandle {
-    if (this.#workerHost !== undefined) return this.#workerHost;
-    const { copiesMegabytes, temporaryDirectory, directory: kept, shard } = this.#settings;
-    const moreArguments = [
-      String(copiesMegabytes),
-      kept ?? (this.#settings.isInMemory === true ? IN_MEMORY : ''),
-      shard === undefined ? '' : shardText(shard),
-      String(this.#settings.threads ?? 0),
-    ];
-    const start = {
-      ...this.#settings,
-      directory: `${temporaryDirectory}/columnar-${++this.#startedProcessCount}`,
-      moreArguments,
-    };
-    const host = new HelperHandle(this.#env, start, new ReadProxy(this.#env), (_, queries, error) => {
-      void this.#removeOldFiles();
-      for (const query of queries) query.end(new ColumnarUnavailableError(error.message));
-      // A process that was stopped on purpose may exit after its successor has taken over the replicas.
-      if (this.#workerHost !== host) return;
-      this.#workerHost = undefined;
-      for (const replica of [...this.#replicas.values()]) replica.fail(error);
-    });
-    host.stoppingMs = QUERY_CANCEL_TIMEOUT_MS;
-    host.onReplicaAck = (number, body) => this.#ackHandlers.get(number)?.(decodeReplicaAck(body));
-    this.#workerHost = host;
-    return host;
-  }
-
-  #cancelIdleExit(): void {
-    this.#idleExitTimer?.cancel();
-    this.#idleExitTimer = undefined;
-  }
-
-  #stopWorkerProcess(): void {
-    this.#cancelIdleExit();
-    const host = this.#workerHost;
-    this.#workerHost = undefined;
-    host?.kill();
-  }
-
   get processId(): number | undefined {
-    return this.#workerHost?.processId;
+    return this.#process.host?.processId;
   }
 
   // ---- readers --------------------------------------------------------------------------------------------------------
@@ -398,6 +340,7 @@ export class ColumnarReplicas implements ColumnarStatus {
     const reason = needsColumnarReplica(table) ? undefined : this.#automaticPolicy?.decisionReasonOf(table.id);
     return {
       isAvailable: replica?.isReady === true,
+      availableReplicas: replica?.isReady === true ? 1 : 0,
       progress: replica?.isReady === true ? 1 : Math.min(0.99, (replica?.loadedRows ?? 0) / Math.max(1, rows)),
       isAutomatic: this.isAutomatic(table.id),
       reason,
@@ -417,7 +360,7 @@ export class ColumnarReplicas implements ColumnarStatus {
     { limitMs, checkInterrupted }: CatchUpWaitLimit,
   ): Promise<HelperHandle> {
     const replicas = tables.map((id) => this.#replicas.get(id));
-    const host = this.#workerHost;
+    const { host } = this.#process;
     if (host === undefined || replicas.some((replica) => replica?.isReady !== true)) {
       throw new ColumnarUnavailableError('a table has no available columnar replica');
     }
@@ -443,6 +386,7 @@ export class ColumnarReplicas implements ColumnarStatus {
     this.#catalog.listeners.delete(this.#onSchemaChange);
     for (const timer of this.#failures.values()) timer.cancel();
     for (const id of [...this.#replicas.keys()]) this.#dropReplica(id);
-    this.#stopWorkerProcess();
+    this.#process.owners.delete(this.#owner);
+    this.#process.stopIfUnneeded();
   }
 }

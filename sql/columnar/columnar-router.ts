@@ -5,6 +5,7 @@
 
 import type { Ts } from '../../base/index.ts';
 import type { TableInfo } from '../../engine/index.ts';
+import type { ColumnarUnavailableError } from '../offload/failure.ts';
 import type { HelperHandle } from '../offload/helper-host.ts';
 import type { FragmentStarter } from '../offload/parts.ts';
 import type { ShardedReplicas } from '../offload/task.ts';
@@ -13,15 +14,16 @@ import type { ColumnarReplicaStatus, ColumnarStatus } from '../session/state/col
 import type { CatchUpWaitLimit, ColumnarReplicas } from './columnar-replicas.ts';
 import type { ColumnarNodes } from './nodes/columnar-nodes.ts';
 
-/** The route from one query to the replicas. */
+/** The route from one query to the replicas of its tables. */
 export interface ColumnarRoute {
   readonly spread?: ShardedReplicas | undefined;
   /** Rejects with ColumnarUnavailableError, or with any error that `checkInterrupted` throws. */
   reach(
-    tables: readonly number[],
     ts: Ts,
     waitLimit: CatchUpWaitLimit,
   ): Promise<{ readonly host: HelperHandle; readonly nodes?: FragmentStarter | undefined }>;
+  /** Returns a route to other copies after a node has failed, or undefined if there are none. */
+  failover?(error: ColumnarUnavailableError): ColumnarRoute | undefined;
 }
 
 export class ColumnarRouter implements ColumnarStatus {
@@ -58,32 +60,18 @@ export class ColumnarRouter implements ColumnarStatus {
     return (this.#remoteNodes() ?? this.#replicas).isReady(tableId);
   }
 
-  route(): ColumnarRoute {
+  route(tables: readonly number[]): ColumnarRoute {
     const replicas = this.#replicas;
     return (
-      this.#remoteNodes()?.route() ?? {
-        reach: async (tables, ts, waitLimit) => ({ host: await replicas.untilCaughtUp(tables, ts, waitLimit) }),
+      this.#remoteNodes()?.route(tables) ?? {
+        reach: async (ts, waitLimit) => ({ host: await replicas.untilCaughtUp(tables, ts, waitLimit) }),
       }
     );
   }
 
   statusOf(table: TableInfo): ColumnarReplicaStatus {
-    const shards = this.#remoteNodes()?.shardsOf(table.id);
-    if (shards === undefined) return this.#replicas.statusOf(table);
-    const isAvailable = shards.every((shard) => shard?.isAvailable === true);
-    const rows = Math.max(1, this.#tableRows(table.id));
-    const progress = shards.map((shard) =>
-      shard?.isAvailable === true ? 1 : Math.min(0.99, (shard?.loadedRows ?? 0) / rows),
-    );
-    const sum = (sizes: readonly number[]): number => sizes.reduce((one, other) => one + other, 0);
-    return {
-      isAvailable: isAvailable && needsColumnarReplica(table),
-      progress: sum(progress) / progress.length,
-      isAutomatic: false,
-      reason: undefined,
-      memoryBytes: sum(shards.map((shard) => shard?.memoryBytes ?? 0)),
-      diskBytes: sum(shards.map((shard) => shard?.diskBytes ?? 0)),
-      vectorIndexes: shards.flatMap((shard) => shard?.vectorIndexes ?? []),
-    };
+    const status = this.#remoteNodes()?.placement.statusOf(table, this.#tableRows(table.id));
+    if (status === undefined) return this.#replicas.statusOf(table);
+    return { ...status, isAvailable: status.isAvailable && needsColumnarReplica(table) };
   }
 }

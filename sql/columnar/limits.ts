@@ -50,6 +50,12 @@ export const INITIAL_LOAD_PAGE_ROWS = 1024;
 /** How often gateways and columnar nodes poll PD for the node list, and gateways poll the nodes for their status. */
 export const NODE_POLL_MS = 1000;
 
+/** How often a query starts again on other copies after a node has failed. It then falls back to the row store. */
+export const MAX_FAILOVERS = 3;
+
+/** How long outdated shards stay after their replacements are ready, so that every gateway has seen those. */
+export const OUTDATED_SHARD_GRACE_MS = 5000;
+
 /**
  * The size of a fragment's result that a columnar node keeps for the other nodes that will request it, and of all such
  * results together. A larger one is computed for each request.

@@ -8,6 +8,7 @@ import type { TableInfo } from '../../engine/index.ts';
 import { pack } from '../offload/packing.ts';
 import { MAX_IN_FLIGHT_BYTES } from './limits.ts';
 import { encodeCommand, type ReplicaAck, type ReplicaCommand, type ReplicaSize, tsBytes } from './replica-frames.ts';
+import type { Shard } from './shard.ts';
 
 /** Carries the commands for one replica number, in order with those of all other channels. */
 export interface ReplicaChannel {
@@ -73,6 +74,7 @@ export class TableReplicaGroup {
 
 export class PhysicalReplica {
   readonly id: TableId;
+  readonly #shard: Shard | undefined;
   readonly #channel: ReplicaChannel;
   #onResumed: ((ts: Ts | undefined) => void) | undefined;
   isEnded = false;
@@ -80,8 +82,9 @@ export class PhysicalReplica {
   resolvedTs: Ts = NO_TS;
   vectorIndexes: ReplicaAck['vectorIndexes'];
 
-  constructor(id: TableId, group: TableReplicaGroup) {
+  constructor(id: TableId, group: TableReplicaGroup, shard?: Shard) {
     this.id = id;
+    this.#shard = shard;
     this.#channel = group.open(({ resumedTs, vectorIndexes }) => {
       this.vectorIndexes = vectorIndexes;
       this.#onResumed?.(resumedTs);
@@ -106,7 +109,7 @@ export class PhysicalReplica {
     if (this.isEnded) return false;
     const { promise: answer, resolve } = withResolvers<Ts | undefined>();
     this.#onResumed = resolve;
-    this.send('resume', pack(this.#physicalTableInfo(table)));
+    this.send('resume', pack({ table: this.#physicalTableInfo(table), shard: this.#shard }));
     const resumedTs = await answer;
     this.resolvedTs = resumedTs ?? NO_TS;
     return resumedTs !== undefined;
@@ -115,7 +118,7 @@ export class PhysicalReplica {
   /** Creates an empty replica for the snapshot at `baseTs`. */
   begin(table: TableInfo, baseTs: Ts): void {
     this.resolvedTs = baseTs;
-    this.send('begin', pack({ table: this.#physicalTableInfo(table), baseTs }));
+    this.send('begin', pack({ table: this.#physicalTableInfo(table), shard: this.#shard, baseTs }));
   }
 
   updateSchema(table: TableInfo): void {

@@ -23,12 +23,15 @@ import { INITIAL_LOAD_PAGE_ROWS, MIN_COLUMNAR_ROWS } from './limits.ts';
 import { PhysicalReplica, type ReplicaChannel, TableReplicaGroup } from './physical-replica.ts';
 import { encodeResolvedTsBroadcast, type ReplicaAck, type ReplicaSize } from './replica-frames.ts';
 import { ReplicaSubscription } from './replica-subscription.ts';
+import type { Shard } from './shard.ts';
 
 export interface ReplicaFeederOptions {
   readonly env: Pick<Env, 'clock' | 'timers'>;
   readonly storage: Storage;
   readonly feed: ChangeFeed;
   readonly temporaryFiles: TemporaryFiles | undefined;
+  /** The rows that the replica keeps. If absent, it keeps all. */
+  readonly shard?: Shard | undefined;
   /** The replica process may restore the replica from disk. */
   readonly mayResume: boolean;
   /** Opens a channel to the replica process, with a number above all earlier ones. */
@@ -99,7 +102,7 @@ export class ReplicaFeeder {
   }
 
   #addReplicas(ids: readonly TableId[], mayResume: boolean): Promise<void> {
-    const replicas = ids.map((id) => new PhysicalReplica(id, this.#group));
+    const replicas = ids.map((id) => new PhysicalReplica(id, this.#group, this.#options.shard));
     for (const replica of replicas) this.#replicas.set(replica.id, replica);
     const load: InitialLoad = { rows: 0, done: Promise.resolve() };
     this.#loads.add(load);

@@ -13,15 +13,9 @@ export interface Shard {
   readonly of: number;
 }
 
-/** Formats a shard as a command-line argument, such as `0/2`. */
-export function shardText({ index, of }: Shard): string {
-  return `${index}/${of}`;
-}
-
-/** Parses the output of `shardText`. Returns undefined for an empty string. */
-export function parseShard(text: string): Shard | undefined {
-  const [index = '', of = ''] = text.split('/');
-  return text === '' ? undefined : { index: Number(index), of: Number(of) };
+/** Returns the name of the directory that holds a shard, such as `1-of-2`. Unsharded replicas have none. */
+export function directoryOfShard(shard: Shard | undefined): string {
+  return shard === undefined ? '' : `${shard.index + 1}-of-${shard.of}`;
 }
 
 /** This bit is set in the key encoding of a non-negative integer. */

@@ -10,6 +10,7 @@ import type { RowProvider, RowProviders, VirtualContext } from './virtual-rows.t
 
 const NO_REPLICA: ColumnarReplicaStatus = {
   isAvailable: false,
+  availableReplicas: 0,
   progress: 0,
   isAutomatic: false,
   reason: undefined,
@@ -49,6 +50,7 @@ const tiflashReplicaRows: RowProvider = (context) =>
       LOCATION_LABELS: '',
       AVAILABLE: status.isAvailable ? 1 : 0,
       PROGRESS: status.progress,
+      AVAILABLE_REPLICAS: status.availableReplicas,
     }));
 
 const columnarReplicaRows: RowProvider = (context) =>
@@ -88,7 +90,10 @@ const vectorIndexes: RowProvider = (context) =>
         ROWS_STABLE_NOT_INDEXED: waiting,
         ROWS_DELTA_INDEXED: 0,
         ROWS_DELTA_NOT_INDEXED: sum('recent'),
-        PROGRESS: reports.length === 0 ? 0 : status.progress * (waiting === 0 ? 1 : indexed / (indexed + waiting)),
+        PROGRESS:
+          reports.length === 0
+            ? 0
+            : (status.isAvailable ? 1 : status.progress) * (waiting === 0 ? 1 : indexed / (indexed + waiting)),
       };
     }),
   );

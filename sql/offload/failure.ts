@@ -13,6 +13,8 @@ import { pack, unpack } from './packing.ts';
  */
 export class ColumnarUnavailableError extends ExpectedError {
   override readonly name: string = 'ColumnarUnavailableError';
+  /** The address of the columnar node that failed, if one did. */
+  node: string | undefined;
 }
 
 type SerializedError =
@@ -23,7 +25,7 @@ type SerializedError =
       readonly message: string;
       readonly key: TransactionError['key'];
     }
-  | { readonly kind: 'columns'; readonly message: string }
+  | { readonly kind: 'columns'; readonly message: string; readonly node: string | undefined }
   | { readonly kind: 'other'; readonly message: string; readonly stack: string | undefined };
 
 function toSerializedError(error: unknown): SerializedError {
@@ -34,7 +36,7 @@ function toSerializedError(error: unknown): SerializedError {
     return { kind: 'transaction', of: error.kind, message: error.message, key: error.key };
   }
   if (error instanceof ColumnarUnavailableError) {
-    return { kind: 'columns', message: error.message };
+    return { kind: 'columns', message: error.message, node: error.node };
   }
   return error instanceof Error
     ? { kind: 'other', message: error.message, stack: error.stack }
@@ -53,7 +55,7 @@ export function deserializeError(bytes: Uint8Array): Error {
     case 'transaction':
       return new TransactionError(failure.of, failure.message, failure.key);
     case 'columns':
-      return new ColumnarUnavailableError(failure.message);
+      return Object.assign(new ColumnarUnavailableError(failure.message), { node: failure.node });
     case 'other': {
       const error = new Error(failure.message);
       if (failure.stack !== undefined) error.stack = failure.stack;

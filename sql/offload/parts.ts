@@ -7,7 +7,8 @@ import type { Ts, ValueOrPromise } from '../../base/index.ts';
 
 /** The request that starts one fragment on one node. */
 export interface StartFragmentRequest {
-  readonly node: number;
+  /** The index of the shard to read, which selects the node. */
+  readonly shard: number;
   /** The tables whose replicas the fragment reads, at `ts`. */
   readonly tables: readonly number[];
   readonly ts: Ts;

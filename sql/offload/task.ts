@@ -38,13 +38,16 @@ export interface WorkerQueryTask {
 
 /** Present if the columnar replicas are sharded across several nodes. */
 export interface ShardedReplicas {
+  /** The number of shards. */
   readonly nodes: number;
-  /** Set if the task is a fragment that each node runs on its own shard. If absent, the task is the whole query. */
+  /** Set if the task is a fragment that a node runs on one shard. If absent, the task is the whole query. */
   readonly part?: QueryFragmentSpec | undefined;
 }
 
 export interface QueryFragmentSpec {
-  /** The shuffle key. Only rows whose key hashes to node `asker` are sent. */
+  /** The shard that the fragment reads. */
+  readonly shard: { readonly index: number; readonly of: number };
+  /** The shuffle key. Only rows whose key hashes to shard `asker` are sent. */
   readonly key?: Expression | undefined;
   readonly asker?: number | undefined;
   /** The fragment is requested by a node, so the same request may come again from it or from another. */

@@ -1,11 +1,10 @@
 /**
- * A columnar node: a cluster process that holds one shard of every columnar replica. It follows the schema and the CDC
+ * A columnar node: a cluster process that holds shards of the columnar replicas. It follows the schema and the CDC
  * feed as a gateway does, and executes plan fragments for the gateways.
  */
 
 import { createHash } from 'node:crypto';
-import { join } from 'node:path';
-import { type Env, type PeriodicTask, reportIfBug, type TemporaryFiles, tryOr } from '../../../base/index.ts';
+import { type Env, type PeriodicTask, type TemporaryFiles, tryOr } from '../../../base/index.ts';
 import { COLUMNAR_NODES_TOPIC, type PdAdmin } from '../../../pd/index.ts';
 import { LOST_NOTICE_MS, noticeTriggeredTask, type Storage } from '../../../tikv-lite/index.ts';
 import { ColumnarUnavailableError } from '../../offload/failure.ts';
@@ -13,10 +12,12 @@ import { unpack } from '../../offload/packing.ts';
 import type { WorkerQueryTask } from '../../offload/task.ts';
 import { Catalog } from '../../schema/catalog/catalog.ts';
 import { SchemaSync } from '../../schema/catalog/schema-sync.ts';
-import { ColumnarReplicas, type ColumnarSettings } from '../columnar-replicas.ts';
+import type { ColumnarSettings } from '../columnar-replicas.ts';
 import { NODE_POLL_MS } from '../limits.ts';
 import { type FragmentRequest, fragmentStarter, type NodeTransport } from './node-links.ts';
+import { NodeShards } from './node-shards.ts';
 import type { NodeStatus } from './node-status.ts';
+import { ShardPlacement } from './placement.ts';
 import { type FragmentConsumer, ServedPlanFragment } from './served-part.ts';
 import { FragmentResultCache, type StartFragment } from './shared-parts.ts';
 
@@ -31,31 +32,33 @@ export interface ColumnarNodeOptions {
   readonly build: string;
   /** A directory, used for nothing else, in which replicas are persisted. */
   readonly directory: string;
-  readonly columnar: Omit<ColumnarSettings, 'shard' | 'directory'>;
+  readonly columnar: Omit<ColumnarSettings, 'directory'>;
   readonly temporaryFiles?: TemporaryFiles | undefined;
   /** Called when the node has been removed from the cluster. */
   onRemoved(): void;
 }
 
 export class ColumnarNode {
+  readonly shards: NodeShards;
   readonly #options: ColumnarNodeOptions;
   readonly #catalog: Catalog;
   readonly #pollTask: PeriodicTask;
   readonly #fragmentResults: FragmentResultCache;
   #nodes: readonly string[] = [];
-  #replicas: ColumnarReplicas | undefined;
 
   private constructor(options: ColumnarNodeOptions, catalog: Catalog) {
     this.#options = options;
     this.#catalog = catalog;
-    this.#fragmentResults = new FragmentResultCache(options.env.timers);
+    const { env, storage, columnar, directory } = options;
+    this.shards = new NodeShards(env, storage, catalog, { ...columnar, directory });
+    this.#fragmentResults = new FragmentResultCache(env.timers);
     // While PD is unreachable, the current sharding stays in effect.
     this.#pollTask = noticeTriggeredTask({
-      timers: options.env.timers,
-      notices: options.storage.notices,
+      timers: env.timers,
+      notices: storage.notices,
       topics: [COLUMNAR_NODES_TOPIC],
       pollMs: NODE_POLL_MS,
-      notifiedMs: () => LOST_NOTICE_MS,
+      notifiedMs: () => (this.shards.hasOutdatedShards ? NODE_POLL_MS : LOST_NOTICE_MS),
       round: () => this.#pollNodeList(),
     });
   }
@@ -67,50 +70,35 @@ export class ColumnarNode {
     const sync = new SchemaSync(env, storage, address, false);
     const catalog = await Catalog.open(storage, { clock: env.clock, timers: env.timers, sync });
     const node = new ColumnarNode(options, catalog);
-    node.#assignShard(joined.map((one) => one.address));
+    node.#applyNodeList(joined.map((one) => one.address));
     node.#pollTask.startNow();
     return node;
   }
 
-  /** Applies a node list. If the list has changed, the node's shard is recomputed and its replicas are recreated. */
-  #assignShard(nodes: readonly string[]): void {
+  #applyNodeList(nodes: readonly string[]): void {
     if (nodes.join() === this.#nodes.join()) return;
-    const { env, storage, address, columnar } = this.#options;
     this.#nodes = nodes;
-    this.#replicas?.close();
-    this.#replicas = undefined;
-    const shard = { index: nodes.indexOf(address), of: nodes.length };
-    if (shard.index < 0) {
+    const position = nodes.indexOf(this.#options.address);
+    if (position >= 0) this.shards.assign(position, nodes.length);
+    else {
+      this.shards.close();
       this.#options.onRemoved();
-      return;
-    }
-    const shardName = `${shard.index + 1}-of-${shard.of}`;
-    // The directory may not exist yet, or the files cannot be removed. Both are harmless.
-    this.#removeOtherShardFiles(shardName).catch(reportIfBug);
-    const directory = join(this.#options.directory, shardName);
-    this.#replicas = new ColumnarReplicas(env, storage, this.#catalog, { ...columnar, shard, directory });
-  }
-
-  /** Removes the files of other shards. */
-  async #removeOtherShardFiles(shardName: string): Promise<void> {
-    const { env, directory } = this.#options;
-    for (const name of await env.disk.list(directory)) {
-      if (name !== shardName) await env.disk.remove(join(directory, name));
     }
   }
 
   async #pollNodeList(): Promise<void> {
-    const nodes = await this.#options.driver.ask({ kind: 'columnar-nodes' });
-    if (!this.#pollTask.isClosed) this.#assignShard(nodes.map(({ address }) => address));
-  }
-
-  get replicas(): ColumnarReplicas | undefined {
-    return this.#replicas;
+    const { driver, links, build } = this.#options;
+    const nodes = await driver.ask({ kind: 'columnar-nodes' });
+    if (this.#pollTask.isClosed) return;
+    this.#applyNodeList(nodes.map(({ address }) => address));
+    if (this.shards.hasOutdatedShards) {
+      this.shards.dropReplacedShards(await ShardPlacement.poll(links, this.#nodes, build));
+    }
   }
 
   status(): NodeStatus {
     const { build } = this.#options;
-    return { build, nodes: this.#nodes, tables: this.#replicas?.tables() ?? [] };
+    return { build, nodes: this.#nodes, tables: this.shards.tables() };
   }
 
   /** Starts a plan fragment, and returns a function that cancels it. */
@@ -127,10 +115,9 @@ export class ColumnarNode {
     const start = async (): Promise<void> => {
       const { links, build } = this.#options;
       if (request.build !== build) throw new ColumnarUnavailableError('a columnar node runs a different version');
-      if (request.nodes.join() !== this.#nodes.join() || this.#replicas === undefined) {
-        throw new ColumnarUnavailableError('the columnar nodes have changed');
-      }
-      const host = await this.#replicas.untilCaughtUp(request.tables, request.ts, {
+      const replicas = this.shards.replicasOf({ index: request.shard, of: request.nodes.length });
+      if (replicas === undefined) throw new ColumnarUnavailableError('the columnar nodes have changed');
+      const host = await replicas.untilCaughtUp(request.tables, request.ts, {
         limitMs: request.patienceMs,
         checkInterrupted: () => {
           if (isStopped) throw new ColumnarUnavailableError('the query was cancelled');
@@ -150,7 +137,7 @@ export class ColumnarNode {
   async close(): Promise<void> {
     this.#pollTask.close();
     await this.#pollTask.untilIdle();
-    this.#replicas?.close();
+    this.shards.close();
     this.#fragmentResults.close();
     await this.#catalog.close();
   }

@@ -11,9 +11,9 @@ import { HelperPool, type HelperSettings } from '../../offload/helper-pool.ts';
 import type { Catalog } from '../../schema/catalog/catalog.ts';
 import { needsColumnarReplica } from '../../schema/catalog/columnar-replicas.ts';
 import type { ColumnarRoute } from '../columnar-router.ts';
-import { NODE_POLL_MS } from '../limits.ts';
+import { MAX_FAILOVERS, NODE_POLL_MS } from '../limits.ts';
 import { fragmentStarter, type NodeTransport } from './node-links.ts';
-import type { NodeStatus, NodeTableStatus } from './node-status.ts';
+import { ShardPlacement } from './placement.ts';
 
 export interface ColumnarNodesOptions {
   readonly env: Env;
@@ -30,11 +30,7 @@ export class ColumnarNodes {
   readonly #options: ColumnarNodesOptions;
   readonly #workerPool: HelperPool;
   readonly #pollTask: PeriodicTask;
-  #nodes: readonly string[] = [];
-  /** The status of each node, or undefined if it is unreachable or has a different build or node list. */
-  #statuses: readonly (NodeStatus | undefined)[] = [];
-  /** The tables whose replica is available on all nodes. */
-  #readyTableIds: ReadonlySet<number> = new Set();
+  #placement = new ShardPlacement([], []);
   /** Changes whenever the set of available tables does. */
   epoch = 0;
   /** Called when the first node has joined or the last one has been removed. */
@@ -62,19 +58,15 @@ export class ColumnarNodes {
   }
 
   async #poll(): Promise<void> {
-    const { driver, links } = this.#options;
+    const { driver, links, build } = this.#options;
     // PD may be unreachable, or of an earlier version without columnar nodes.
     const listed = await driver.ask({ kind: 'columnar-nodes' }).catch(reportIfBug);
-    const nodes = listed?.map(({ address }) => address) ?? this.#nodes;
-    const statuses = await Promise.all(nodes.map((address) => links.status(address).catch(reportIfBug)));
+    const nodes = listed?.map(({ address }) => address) ?? this.#placement.nodes;
+    const placement = await ShardPlacement.poll(links, nodes, build);
     const hadNodes = this.hasNodes;
-    this.#nodes = nodes;
-    this.#statuses = statuses.map((status) =>
-      status !== undefined && this.#isCompatible(status) ? status : undefined,
-    );
-    const ready = this.#readyTables();
-    const isSame = ready.size === this.#readyTableIds.size && [...ready].every((id) => this.#readyTableIds.has(id));
-    this.#readyTableIds = ready;
+    const [before, ready] = [this.#placement.readyTableIds, placement.readyTableIds];
+    const isSame = ready.size === before.size && [...ready].every((id) => before.has(id));
+    this.#placement = placement;
     if (!isSame) this.epoch++;
     if (hadNodes !== this.hasNodes) this.onChange?.();
   }
@@ -82,50 +74,41 @@ export class ColumnarNodes {
   /** Nodes publish no notices, so they are polled while they have replicas or are not in order. */
   #needsPolling(): boolean {
     if (!this.hasNodes) return false;
-    if (this.#statuses.some((status) => status === undefined || status.tables.length > 0)) return true;
+    if (!this.#placement.isIdle) return true;
     const databases = [...this.#options.catalog.snapshot().databases.values()];
     return databases.some(({ tables }) => [...tables.values()].some((table) => needsColumnarReplica(table)));
   }
 
-  #isCompatible({ build, nodes }: NodeStatus): boolean {
-    return build === this.#options.build && nodes.join() === this.#nodes.join();
-  }
-
-  #readyTables(): ReadonlySet<number> {
-    const [first, ...others] = this.#statuses.map(
-      (status) => new Set(status?.tables.flatMap(({ id, isAvailable }) => (isAvailable ? [id] : [])) ?? []),
-    );
-    return new Set([...(first ?? [])].filter((id) => others.every((other) => other.has(id))));
-  }
-
   /** Whether the cluster has columnar nodes. If so, gateways keep no replicas of their own. */
   get hasNodes(): boolean {
-    return this.#nodes.length > 0;
+    return this.#placement.nodes.length > 0;
   }
 
   isReady(tableId: number): boolean {
-    return this.#readyTableIds.has(tableId);
+    return this.#placement.readyTableIds.has(tableId);
   }
 
-  /**
-   * Returns each node's status for a table. An entry is undefined if the node is unreachable or has no shard of it yet.
-   */
-  shardsOf(tableId: number): readonly (NodeTableStatus | undefined)[] {
-    return this.#statuses.map((status) => status?.tables.find(({ id }) => id === tableId));
+  get placement(): ShardPlacement {
+    return this.#placement;
   }
 
-  route(): ColumnarRoute {
-    const nodes = this.#nodes;
+  /** Returns the route to one copy of each shard of the tables, which avoids the nodes that have `failed`. */
+  route(tables: readonly number[], failed: readonly string[] = []): ColumnarRoute {
+    const nodes = this.#placement.chooseNodes(tables, failed);
     return {
-      spread: { nodes: nodes.length },
-      reach: async (tables, _, { limitMs }) => {
-        if (!tables.every((id) => this.isReady(id)))
-          throw new ColumnarUnavailableError('a columnar node has no available replica');
+      spread: { nodes: (nodes ?? this.#placement.nodes).length },
+      reach: async (_, { limitMs }) => {
+        if (nodes === undefined) throw new ColumnarUnavailableError('a columnar node has no available replica');
         const { links, build } = this.#options;
         return {
           host: this.#workerPool.acquireWorker(false),
           nodes: fragmentStarter(links, { nodes, build, patienceMs: limitMs }),
         };
+      },
+      failover: ({ node }) => {
+        if (node === undefined || failed.length >= MAX_FAILOVERS) return undefined;
+        const avoided = [...failed, node];
+        return this.#placement.chooseNodes(tables, avoided) && this.route(tables, avoided);
       },
     };
   }

@@ -1,4 +1,4 @@
-/** The exchange operator. It runs a plan fragment on all columnar nodes and returns their rows in arrival order. */
+/** The exchange operator. It runs a plan fragment on every shard and returns their rows in arrival order. */
 
 import { reportIfBug } from '../../../base/index.ts';
 import { type Batch, decodeBatch, type FieldType, type Operator } from '../../../engine/index.ts';
@@ -21,7 +21,7 @@ export interface NodeCalls {
   keep(result: TaskResult): void;
 }
 
-/** `own` is the index of the node that runs this operator, or undefined on the gateway's side. */
+/** `own` is the index of the shard for which this operator runs, or undefined on the gateway's side. */
 export function compileExchange(plan: PhysicalExchange, nodes: NodeCalls, own: number | undefined): OperatorFactory {
   return (context) => new Exchange(plan, nodes, own, context);
 }
@@ -39,7 +39,7 @@ class Exchange implements Operator {
   readonly output: readonly FieldType[];
   readonly #plan: PhysicalExchange;
   readonly #nodes: NodeCalls;
-  readonly #ownNode: number | undefined;
+  readonly #ownShard: number | undefined;
   readonly #context: ExecutionContext;
   /** The fragments that have not finished. */
   readonly #unfinishedFragments = new Set<number>();
@@ -52,7 +52,7 @@ class Exchange implements Operator {
     this.output = plan.columns.map(({ type }) => type);
     this.#plan = plan;
     this.#nodes = nodes;
-    this.#ownNode = own;
+    this.#ownShard = own;
     this.#context = context;
   }
 
@@ -60,26 +60,26 @@ class Exchange implements Operator {
     this.close();
     const nodes = this.#nodes;
     const tables = [...new Set(localScansOf(this.#plan.child).map(({ table }) => table.id))];
-    const query = this.#serializeFragment();
+    const packed = packSubplan(this.#plan.child, this.#context.parameters.length);
     const ts = nodes.task.columnsAt!;
-    for (let node = 0; node < nodes.nodes; node++) {
+    for (let shard = 0; shard < nodes.nodes; shard++) {
       const part = nextFragmentNumber(nodes);
       this.#unfinishedFragments.add(part);
-      this.#requestRows(part, { node, tables, ts, query });
+      this.#requestRows(part, { shard, tables, ts, query: this.#serializeFragment(packed, shard) });
     }
   }
 
-  #serializeFragment(): Buffer {
-    const { child, key } = this.#plan;
-    const [nodes, own] = [this.#nodes, this.#ownNode];
+  #serializeFragment(packed: Buffer, index: number): Buffer {
+    const { key } = this.#plan;
+    const [nodes, own] = [this.#nodes, this.#ownShard];
     const { parameters } = this.#context;
+    const shard = { index, of: nodes.nodes };
     const task: WorkerQueryTask = {
       ...nodes.task,
       parameters,
       rowFormat: undefined,
-      spread: { nodes: nodes.nodes, part: { isRepeated: own !== undefined, ...(key && { key, asker: own }) } },
+      spread: { nodes: nodes.nodes, part: { shard, isRepeated: own !== undefined, ...(key && { key, asker: own }) } },
     };
-    const packed = packSubplan(child, parameters.length);
     return Buffer.concat([encodeUint32(packed.length), packed, pack(task)]);
   }
 
@@ -110,7 +110,7 @@ class Exchange implements Operator {
         }
         this.#unfinishedFragments.delete(part);
         // All nodes that request the same fragment get the same warnings, so only the first node reports them.
-        if ((this.#ownNode ?? 0) === 0) this.#nodes.keep(unpack<TaskResult>(message.subarray(1)));
+        if ((this.#ownShard ?? 0) === 0) this.#nodes.keep(unpack<TaskResult>(message.subarray(1)));
         continue;
       }
       if (this.#unfinishedFragments.size === 0) return null;

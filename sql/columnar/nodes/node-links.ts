@@ -1,12 +1,15 @@
 /** The transport from gateways and columnar nodes to columnar nodes. `cli/columnar` implements it with gRPC. */
 
 import type { Ts } from '../../../base/index.ts';
+import { ColumnarUnavailableError } from '../../offload/failure.ts';
 import type { FragmentStarter, FragmentStream } from '../../offload/parts.ts';
 import type { NodeStatus } from './node-status.ts';
 
 export interface FragmentRequest {
-  /** The addresses of all nodes, in shard order. */
+  /** The address of the node that serves each shard in this query. A node may serve several. */
   readonly nodes: readonly string[];
+  /** The index of the shard that the fragment reads. */
+  readonly shard: number;
   readonly build: string;
   readonly tables: readonly number[];
   readonly ts: Ts;
@@ -22,10 +25,19 @@ export interface NodeTransport {
   close(): void;
 }
 
-/** Returns the function that starts one query's fragments on the nodes. */
+/** Returns the function that starts one query's fragments on the nodes. Their errors name the node that failed. */
 export function fragmentStarter(
   links: NodeTransport,
   common: Pick<FragmentRequest, 'nodes' | 'build' | 'patienceMs'>,
 ): FragmentStarter {
-  return ({ node, tables, ts, query }) => links.start(common.nodes[node]!, { ...common, tables, ts, query });
+  return (fragment) => {
+    const address = common.nodes[fragment.shard]!;
+    const stream = links.start(address, { ...common, ...fragment });
+    const fail = (error: unknown): never => {
+      // The node may only be passing on the failure of another.
+      if (error instanceof ColumnarUnavailableError) error.node ??= address;
+      throw error;
+    };
+    return { next: () => stream.next().catch(fail), close: () => stream.close() };
+  };
 }

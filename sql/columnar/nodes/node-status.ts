@@ -1,6 +1,7 @@
 /** The status that a columnar node reports, as JSON. Later versions may add fields. */
 
 import type { VectorIndexRows } from '../../session/state/columnar-status.ts';
+import type { Shard } from '../shard.ts';
 
 export interface NodeTableStatus {
   readonly id: number;
@@ -13,9 +14,14 @@ export interface NodeTableStatus {
   readonly vectorIndexes?: readonly VectorIndexRows[] | undefined;
 }
 
+export interface ShardStatus extends NodeTableStatus {
+  readonly shard: Shard;
+}
+
 export interface NodeStatus {
   readonly build: string;
   /** The addresses of all nodes in shard order, as this node knows them. */
   readonly nodes: readonly string[];
-  readonly tables: readonly NodeTableStatus[];
+  /** A table has one entry for each shard of it that the node holds. */
+  readonly tables: readonly ShardStatus[];
 }

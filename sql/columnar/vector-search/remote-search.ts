@@ -24,15 +24,16 @@ const packedSearches = new WeakMap<PhysicalScan, Buffer>();
 /** Returns the candidates of all shards, or undefined if the replicas cannot serve the search. */
 export async function searchReplicas(
   route: ColumnarRoute,
-  { search, parameters, ts }: VectorSearchRequest<NearestSearch['search']>,
+  request: VectorSearchRequest<NearestSearch['search']>,
   run: StatementRun,
   session: RunningSession,
 ): Promise<readonly Batch[] | undefined> {
+  const { search, parameters, ts } = request;
   const query = memoized(packedSearches, search, packSubplan);
   const output = typesOf(search);
   try {
     const waitLimit = { limitMs: MAX_VECTOR_LAG_WAIT_MS, checkInterrupted: () => run.checkInterrupted() };
-    const { host, nodes } = await route.reach([search.table.id], ts, waitLimit);
+    const { host, nodes } = await route.reach(ts, waitLimit);
     if (nodes === undefined && !needsSession(search.probe)) {
       const body = [encodeUint32(query.length), query, encodeSearch(ts, argumentsOf(search.probe, parameters, run))];
       return [candidateBatch(decodeCandidates(await requestSearch(host, body, waitLimit.checkInterrupted)), output)];
@@ -52,7 +53,8 @@ export async function searchReplicas(
     );
     return batches;
   } catch (error) {
-    if (error instanceof ColumnarUnavailableError) return undefined;
-    throw error;
+    if (!(error instanceof ColumnarUnavailableError)) throw error;
+    const other = route.failover?.(error);
+    return other && (await searchReplicas(other, request, run, session));
   }
 }

@@ -12,7 +12,7 @@ import {
   encodeReplicaAck,
   type ReplicaCommand,
 } from '../replica-frames.ts';
-import { filterChangesByShard, filterRowsByShard, type Shard } from '../shard.ts';
+import { directoryOfShard, filterChangesByShard, filterRowsByShard, type Shard } from '../shard.ts';
 import { decodeChanges } from '../storage/change-batch.ts';
 import { BLOCK_ROWS } from '../storage/limits.ts';
 import type { SavedTable } from '../storage/saved-table.ts';
@@ -27,8 +27,13 @@ import { ReplicaMemory } from './replica-memory.ts';
 /** How often a changing replica is saved. After a restart, later changes are replayed from the feed. */
 const SAVE_INTERVAL_MS = 30_000;
 
-export interface NewReplicaRequest {
+export interface ReplicaRequest {
   readonly table: TableInfo;
+  /** The rows that the replica keeps. If absent, it keeps all. */
+  readonly shard?: Shard | undefined;
+}
+
+export interface NewReplicaRequest extends ReplicaRequest {
   /** The timestamp of the initial snapshot. */
   readonly baseTs: Ts;
 }
@@ -50,12 +55,13 @@ export interface ReplicaSetOptions extends StorageSizes {
   readonly directory?: string | undefined;
   /** The directory does not outlive the process. */
   readonly isTemporary?: boolean | undefined;
-  /** The shard of each table that is stored here. If absent, all rows are. */
-  readonly shard?: Shard | undefined;
 }
 
-/** The files of a physical table, and the one replica that may use them. */
+/** The files of a physical table or of one of its shards, and the one replica that may use them. */
 interface TableFileOwnership {
+  /** The result of `pathOf`. */
+  readonly path: string;
+  readonly shard: Shard | undefined;
   readonly files: ReplicaFiles | undefined;
   /** The number of the last replica that was started. */
   number: number;
@@ -63,12 +69,17 @@ interface TableFileOwnership {
   replica: Replica | undefined;
 }
 
+/** Returns the directory of a replica's files, relative to that of all replicas. */
+function pathOf(tableId: TableId, shard: Shard | undefined): string {
+  return join(directoryOfShard(shard), directoryOfTable(tableId));
+}
+
 export class ReplicaSet {
   readonly memory: ReplicaMemory;
   readonly holds = new DeferredFileDeletions();
   /** By the number that the server assigned. */
-  readonly #replicas = new Map<number, { readonly tableId: TableId; readonly replica: Replica }>();
-  readonly #fileOwnershipByTable = new Map<TableId, TableFileOwnership>();
+  readonly #replicas = new Map<number, { readonly home: TableFileOwnership; readonly replica: Replica }>();
+  readonly #fileOwnershipByTable = new Map<string, TableFileOwnership>();
   /**
    * The replicas that are being restored from disk. Their other commands wait, because the server takes the first
    * response as the response to `resume`.
@@ -88,8 +99,8 @@ export class ReplicaSet {
   }
 
   /** Returns undefined if no replica of the table can serve this timestamp. */
-  view(tableId: TableId, ts: Ts): ReplicaView | undefined {
-    const replica = this.#fileOwnershipByTable.get(tableId)?.replica;
+  view(tableId: TableId, ts: Ts, shard?: Shard): ReplicaView | undefined {
+    const replica = this.#fileOwnershipByTable.get(pathOf(tableId, shard))?.replica;
     return replica === undefined || replica.isClosed || replica.failure !== undefined
       ? undefined
       : replica.table.view(ts);
@@ -116,7 +127,7 @@ export class ReplicaSet {
       if (order === 'resolve-all')
         return applyResolvedTsBroadcast(body, (each, resolve) => this.receive(each, resolve));
       if (order === 'resume') {
-        const answer = this.#resumeFromDisk(number, unpack<TableInfo>(rest), bytes);
+        const answer = this.#resumeFromDisk(number, unpack<ReplicaRequest>(rest), bytes);
         this.#pendingRestores.set(number, answer);
         return answer;
       }
@@ -151,13 +162,20 @@ export class ReplicaSet {
   }
 
   /** Returns the home of a table for a new replica. An earlier replica is closed, and its files are discarded. */
-  #acquireTableFiles(tableId: TableId, number: number): TableFileOwnership {
+  #acquireTableFiles({ table, shard }: ReplicaRequest, number: number): TableFileOwnership {
+    const path = pathOf(table.id, shard);
     const { env, directory, isTemporary } = this.#options;
     const newFiles = (root: string): ReplicaFiles =>
-      new ReplicaFiles({ disk: env.disk, directory: join(root, directoryOfTable(tableId)), isDurable: !isTemporary });
-    let home = this.#fileOwnershipByTable.get(tableId);
-    home ??= { files: directory === undefined ? undefined : newFiles(directory), number, replica: undefined };
-    this.#fileOwnershipByTable.set(tableId, home);
+      new ReplicaFiles({ disk: env.disk, directory: join(root, path), isDurable: !isTemporary });
+    let home = this.#fileOwnershipByTable.get(path);
+    home ??= {
+      path,
+      shard,
+      files: directory === undefined ? undefined : newFiles(directory),
+      number,
+      replica: undefined,
+    };
+    this.#fileOwnershipByTable.set(path, home);
     home.number = number;
     this.#releaseTableFiles(home);
     return home;
@@ -176,20 +194,24 @@ export class ReplicaSet {
     this.memory.updateUsage(replica);
   }
 
-  #installReplica(tableId: TableId, home: TableFileOwnership, replica: Replica): void {
+  #installReplica(home: TableFileOwnership, replica: Replica): void {
     home.replica = replica;
-    this.#replicas.set(replica.id, { tableId, replica });
+    this.#replicas.set(replica.id, { home, replica });
     this.memory.updateUsage(replica);
   }
 
-  #createReplica(number: number, { table, baseTs }: NewReplicaRequest): void {
-    const home = this.#acquireTableFiles(table.id, number);
-    this.#installReplica(table.id, home, new Replica(number, table, baseTs, home.files, this.#context));
+  #createReplica(number: number, request: NewReplicaRequest): void {
+    const { table, baseTs } = request;
+    const home = this.#acquireTableFiles(request, number);
+    this.#installReplica(home, new Replica(number, table, baseTs, home.files, this.#context));
   }
 
   /** Only the files of an earlier process are resumed. Those of this one may be in use, or about to be deleted. */
-  async #resumeFromDisk(number: number, table: TableInfo, bytes: number): Promise<Buffer> {
-    const home = this.#fileOwnershipByTable.has(table.id) ? undefined : this.#acquireTableFiles(table.id, number);
+  async #resumeFromDisk(number: number, request: ReplicaRequest, bytes: number): Promise<Buffer> {
+    const { table, shard } = request;
+    const home = this.#fileOwnershipByTable.has(pathOf(table.id, shard))
+      ? undefined
+      : this.#acquireTableFiles(request, number);
     const saved = await home?.files?.read();
     this.#pendingRestores.delete(number);
     if (home === undefined || saved === undefined) return this.#encodeAck(undefined, bytes);
@@ -197,7 +219,7 @@ export class ReplicaSet {
     if (replica === undefined) {
       home.files?.invalidate();
       for (const file of filesIn(saved)) home.files?.discard(file);
-    } else this.#installReplica(table.id, home, replica);
+    } else this.#installReplica(home, replica);
     return this.#encodeAck(replica, bytes, replica?.table.resolvedTs);
   }
 
@@ -213,12 +235,12 @@ export class ReplicaSet {
   }
 
   #applyCommand(number: number, order: ReplicaCommand, rest: Buffer): void {
-    const replica = this.#replicas.get(number)?.replica;
+    const { home, replica } = this.#replicas.get(number) ?? {};
     // The replica has failed, and the server has already been notified.
     if (replica === undefined || replica.failure !== undefined) return;
     if (replica.isClosed) throw new Error('another replica has taken over the rows of the table');
     const { table, hasIntegerKeys } = replica;
-    const { shard } = this.#options;
+    const shard = home?.shard;
     if (order === 'define') table.updateSchema(unpack<TableInfo>(rest));
     else if (order === 'load') {
       table.load(shard === undefined ? rowsOf(rest) : filterRowsByShard(shard, rowsOf(rest), hasIntegerKeys));
@@ -247,10 +269,9 @@ export class ReplicaSet {
   #dropReplica(number: number, keepsFiles: boolean): void {
     const entry = this.#replicas.get(number);
     if (entry === undefined) return;
-    const { tableId, replica } = entry;
+    const { home, replica } = entry;
     this.#replicas.delete(number);
-    const home = this.#fileOwnershipByTable.get(tableId);
-    if (home?.replica !== replica) return;
+    if (home.replica !== replica) return;
     if (keepsFiles) {
       this.#close(replica);
       return;
@@ -259,7 +280,7 @@ export class ReplicaSet {
     const isUnused = (): boolean => home.number === number;
     const remove = async (): Promise<void> => {
       await home.files?.remove(isUnused);
-      if (isUnused()) this.#fileOwnershipByTable.delete(tableId);
+      if (isUnused()) this.#fileOwnershipByTable.delete(home.path);
     };
     this.holds.afterRunningQueries(() => void remove());
   }

@@ -76,11 +76,12 @@ export class ReplicaStore {
    * replicas are sharded.
    */
   compilerAt(ts: Ts, statement: WorkerStatementContext, nodes?: NodeCalls): PlanCompiler {
-    const { shard, threading } = this.#options;
+    const { threading } = this.#options;
+    const shard = statement.task.spread?.part?.shard;
     const [sizes, pool] = [this.#sizes, this.#pool];
     const views = new Map<TableId, ReplicaView | undefined>();
     const viewAt = (id: TableId): ReplicaView | undefined => {
-      if (!views.has(id)) views.set(id, this.replicas.view(id, ts));
+      if (!views.has(id)) views.set(id, this.replicas.view(id, ts, shard));
       return views.get(id);
     };
     const viewOf = scanViewLookupAt(viewAt, ts);

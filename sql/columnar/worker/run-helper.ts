@@ -14,7 +14,6 @@ import {
   startThread,
 } from '../../../base/index.ts';
 import { IN_MEMORY } from '../replica-frames.ts';
-import { parseShard } from '../shard.ts';
 import { runQueryThread } from '../threads/query-thread.ts';
 import { defaultThreads } from '../threads/thread-pool.ts';
 import { QueryWorker } from './query-worker.ts';
@@ -40,8 +39,7 @@ export function runQueryWorker({ eagerThreads, ...sizes }: WorkerTestSettings = 
   // itself.
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => undefined);
   const { connection, isInterrupted } = connectToParent();
-  const [, script = '', temporaryDirectory = tmpdir(), copiesMegabytes, replicaDirectory = '', shard = '', wanted] =
-    process.argv;
+  const [, script = '', temporaryDirectory = tmpdir(), copiesMegabytes, replicaDirectory = '', wanted] = process.argv;
   const { processors, heapLimitBytes } = realEnv.host;
   const limit = eagerThreads ?? (Number(wanted) || defaultThreads(processors));
   const threading: ThreadingOptions = {
@@ -59,7 +57,6 @@ export function runQueryWorker({ eagerThreads, ...sizes }: WorkerTestSettings = 
       limitBytes: copiesMegabytes === undefined ? Number.POSITIVE_INFINITY : Number(copiesMegabytes) * MEGABYTE,
       directory: replicaDirectory === IN_MEMORY ? undefined : replicaDirectory || join(temporaryDirectory, 'segments'),
       isTemporary: replicaDirectory === '',
-      shard: parseShard(shard),
       threading: limit > 1 ? threading : undefined,
       ...sizes,
     }),

@@ -14,6 +14,8 @@ export interface VectorIndexRows {
 
 export interface ColumnarReplicaStatus {
   readonly isAvailable: boolean;
+  /** The number of up-to-date copies that every row has. */
+  readonly availableReplicas: number;
   /** The load progress, from 0 to 1. */
   readonly progress: number;
   /** The replica was created automatically, without ALTER TABLE. */

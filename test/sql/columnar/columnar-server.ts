@@ -67,12 +67,16 @@ export async function startColumnarServer(
 const PATIENCE_MS = 60_000;
 
 /** Waits until all requested columnar replicas are available. */
-export async function untilAvailable(client: Connection): Promise<void> {
+export function untilAvailable(client: Connection): Promise<void> {
+  return untilAllReplicas(client, 'AVAILABLE = 1');
+}
+
+/** Waits until a condition holds for every row of information_schema.tiflash_replica. */
+export async function untilAllReplicas(client: Connection, condition: string): Promise<void> {
+  const others = `select TABLE_NAME from information_schema.tiflash_replica where not (${condition})`;
   const endMs = realEnv.clock.monotonicMs() + PATIENCE_MS;
-  for (;;) {
-    const copies = await rowsOf(client, 'select AVAILABLE as available from information_schema.tiflash_replica');
-    if (copies.every(({ available }) => available === 1)) return;
-    if (realEnv.clock.monotonicMs() > endMs) throw new Error('a columnar copy did not become available');
+  while ((await rowsOf(client, others)).length > 0) {
+    if (realEnv.clock.monotonicMs() > endMs) throw new Error(`the columnar replicas did not reach ${condition}`);
     await pause(realEnv.timers, 10);
   }
 }

@@ -53,7 +53,7 @@ export class FedReplica {
   }
 
   async resume(): Promise<Ts | undefined> {
-    return (await this.send('resume', pack(this.table), ++this.number)).resumedTs;
+    return (await this.send('resume', pack({ table: this.table }), ++this.number)).resumedTs;
   }
 
   /** Builds a new replica from the model. Returns the first failure. */

@@ -72,8 +72,10 @@ export class MemoryLinks implements NodeTransport {
 
 export interface SeveralNodes extends Omit<ColumnarServer, 'again' | 'directory'> {
   readonly links: MemoryLinks;
-  /** One more. */
+  /** Adds a node, or starts a stopped one from its files. */
   join(address: string): Promise<void>;
+  /** Makes a node unreachable, and kills its replica process. */
+  kill(address: string): Promise<void>;
 }
 
 /** Starts a server whose columnar replicas are spread over several nodes. */
@@ -117,6 +119,11 @@ export async function startSeveralNodes(count: number, areBatchesSmall = false):
     failures,
     links,
     join,
+    kill: async (address) => {
+      const node = links.nodes.get(address);
+      links.nodes.delete(address);
+      await node?.close();
+    },
     close: async () => {
       await server.close();
       for (const node of links.nodes.values()) await node.close();

@@ -32,7 +32,7 @@ async function overFiles() {
 
 test('a schema change is acknowledged only after the columnar replica has been reloaded from its files', async () => {
   const { fed, answers, order } = await overFiles();
-  await Promise.all([order(1, 'resume'), order(1, 'define')]);
+  await Promise.all([order(1, 'resume', { table }), order(1, 'define')]);
   assert.deepEqual(answers, [
     ['resume', ts(1)],
     ['define', undefined],
@@ -42,7 +42,7 @@ test('a schema change is acknowledged only after the columnar replica has been r
 
 test('a columnar replica that is dropped while loading from disk does not overwrite a new one of the same table', async () => {
   const { fed, order } = await overFiles();
-  await Promise.all([order(1, 'resume'), order(1, 'end'), order(2, 'begin', { table, baseTs: ts(5) })]);
+  await Promise.all([order(1, 'resume', { table }), order(1, 'end'), order(2, 'begin', { table, baseTs: ts(5) })]);
   assert.deepEqual(fed.replicas.view(table.id, ts(5))?.blocks, []);
   assert.deepEqual(await fed.paths(), []);
 });

@@ -1,11 +1,12 @@
 /** Tests several columnar nodes under concurrent writes, KILL, node failures and scale-out. */
 
 import assert from 'node:assert/strict';
+import { readdir } from 'node:fs/promises';
 import { after, before, describe, it } from 'node:test';
 import type { Connection } from 'mysql2/promise';
 import { pause, realEnv } from '../../../base/index.ts';
 import { rowsOf } from '../session/sql-server.ts';
-import { answerOf, untilAvailable } from './columnar-server.ts';
+import { answerOf, untilAllReplicas, untilAvailable } from './columnar-server.ts';
 import { type SeveralNodes, startSeveralNodes } from './memory-nodes.ts';
 import { fillShared, QUERIES } from './shared-tables.ts';
 
@@ -24,6 +25,12 @@ describe('three columnar nodes', () => {
   });
 
   after(() => server.close());
+
+  /** Returns the number of shards of each replica on a node. */
+  function shardCounts(address: string): number[] {
+    const { tables } = server.links.nodes.get(address)!.status();
+    return tables.map(({ shard }) => shard.of);
+  }
 
   async function untilMissing(): Promise<void> {
     const there = 'select TABLE_NAME from information_schema.tiflash_replica where AVAILABLE = 1';
@@ -91,11 +98,28 @@ describe('three columnar nodes', () => {
     assert.deepEqual(await answerOf(client, sql), expected);
   });
 
-  it('three columnar nodes redistribute the rows when a fourth node joins', async () => {
+  it('the old shards serve queries until a fourth node has loaded, and are then deleted', async () => {
     await server.join('node-4:1');
-    await untilMissing();
-    await untilAvailable(client);
+    // While the new node is unreachable, only the old shards are complete.
+    const added = server.links.nodes.get('node-4:1')!;
+    server.links.nodes.delete('node-4:1');
+    while (!shardCounts(LOST).includes(4)) await answerOf(client, QUERIES[9]!);
+    await client.query('update item set price = price + 1');
     for (const sql of QUERIES.slice(0, 12)) await answerOf(client, sql);
-    assert.equal(server.links.nodes.get('node-4:1')?.status().nodes.length, 4);
+    server.links.nodes.set('node-4:1', added);
+    while ([...server.links.nodes.keys()].flatMap(shardCounts).includes(3)) await answerOf(client, QUERIES[11]!);
+    for (const sql of QUERIES.slice(0, 12)) await answerOf(client, sql);
+    while ((await readdir(`${server.store.directory}/${LOST}/2-of-3`)).length > 0) await pause(realEnv.timers, 20);
+    assert.deepEqual(server.failures, []);
+  });
+
+  it('tables with two replicas stay available while a node is removed', async () => {
+    await client.query('alter database d set tiflash replica 2');
+    await untilAllReplicas(client, 'AVAILABLE_REPLICAS = 2');
+    await server.kill(LOST);
+    await server.store.cluster.ask({ kind: 'remove-columnar-node', address: LOST });
+    while ([...server.links.nodes.keys()].flatMap(shardCounts).includes(4)) await answerOf(client, QUERIES[11]!);
+    await untilAllReplicas(client, 'AVAILABLE_REPLICAS = 2 and PROGRESS = 1');
+    for (const sql of QUERIES.slice(0, 12)) await answerOf(client, sql);
   });
 });

@@ -45,7 +45,7 @@ export const QUERIES: readonly string[] = [
   'select * from wide',
 ];
 
-export async function fillShared(client: Connection, orderCount: number): Promise<void> {
+export async function fillShared(client: Connection, orderCount: number, replicas = 1): Promise<void> {
   await client.query('create table customer (id int primary key, name varchar(20))');
   await client.query('create table orders (id bigint primary key, customerId int, total decimal(10,2), day date)');
   await client.query(`create table item (orderId bigint, line int, price double, note varchar(10), at datetime(6),
@@ -72,6 +72,6 @@ export async function fillShared(client: Connection, orderCount: number): Promis
     (2, 9007199254740993, null, '"x"', null, 12345678901234567890.5), (3, null, '', null, '838:00:00', null),
     (4, 18446744073709551615, 'a', 'null', '00:00:01', -0.5), (5, 7, 'b', '7', null, 7)`);
   for (const name of ['customer', 'orders', 'item', 'wide'])
-    await client.query(`alter table ${name} set tiflash replica 1`);
+    await client.query(`alter table ${name} set tiflash replica ${replicas}`);
   await untilAvailable(client);
 }
