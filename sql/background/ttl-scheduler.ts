@@ -16,6 +16,7 @@ import type { ClientSession } from '../session/dispatch/client-session.ts';
 import { openInternalSession } from '../session/dispatch/internal-session.ts';
 import type { SqlSessionFactory } from '../session/dispatch/session-factory.ts';
 import { readChannels } from '../session/replication/channels/channel-records.ts';
+import { ReplicationFilter } from '../session/replication/channels/replication-filter.ts';
 import type { ServerContext } from '../session/state/server-context.ts';
 import { timeZoneOf } from '../session/variables/time-zone.ts';
 import { isInTtlWindow } from '../session/variables/ttl-settings.ts';
@@ -42,15 +43,24 @@ function pauseReasonFromVariables({ globals, env, settings }: ServerContext): st
   return isInTtlWindow(globals, env.clock.nowMs()) ? undefined : 'outside the schedule window';
 }
 
-/** Returns why no rows expire at the moment, or undefined if jobs may run. */
-export async function whyTtlIsPaused(server: ServerContext): Promise<string | undefined> {
+/** Returns a function that gives the reason why a table's rows do not expire at the moment, or undefined if they may. */
+export async function readTtlPauses(
+  server: ServerContext,
+  schema: CatalogSnapshot,
+): Promise<(database: string, table: string) => string | undefined> {
   const reason = pauseReasonFromVariables(server);
-  if (reason !== undefined) return reason;
+  if (reason !== undefined) return () => reason;
   // A source's binlog, like the one that a restore replays, already contains the deletes of expired rows.
-  const { storage } = server;
-  if ((await readChannels(storage.snapshot(await storage.currentTs()))).length > 0) return 'the server is a replica';
   const holder = await (server.clusterLocks ?? server.userLocks).holder(RESTORE_LOCK.name);
-  return holder === RESTORE_LOCK.connectionId ? 'a RESTORE is running' : undefined;
+  if (holder === RESTORE_LOCK.connectionId) return () => 'a RESTORE is running';
+  const { storage } = server;
+  const channels = await readChannels(storage.snapshot(await storage.currentTs()));
+  const filters = channels.map(({ channel }) => ({ name: channel.name, filter: new ReplicationFilter(channel.filter) }));
+  return (database, table) => {
+    const found = filters.find(({ filter }) => filter.includesLocalTable(database, table));
+    if (found !== undefined) return `the table is replicated by channel '${found.name}'`;
+    return schema.isReadOnly(database) ? 'the database is read-only' : undefined;
+  };
 }
 
 /** What this gateway remembers about a table, so that it reads the table's status only when a job may be due. */
@@ -167,12 +177,14 @@ export class TtlScheduler {
     if (this.#hasUntrackedTables) await this.#cleanUpUntrackedTables();
     if (due.length === 0) return;
     // A gateway of an earlier version would ignore REMOVE TTL.
-    if ((await whyTtlIsPaused(this.#server)) !== undefined || !(await this.#catalog.features.isActive('row-expiry'))) {
-      for (const tracked of due) tracked.nextCheckMs = this.#nowMs + RETRY_MS;
-      return;
-    }
+    const isSupported = await this.#catalog.features.isActive('row-expiry');
+    const whyPaused = await readTtlPauses(this.#server, this.#catalog.snapshot());
     for (const tracked of due) {
       if (this.#mustStop()) return;
+      if (!isSupported || whyPaused(tracked.table.database, tracked.table.info.name) !== undefined) {
+        tracked.nextCheckMs = this.#nowMs + RETRY_MS;
+        continue;
+      }
       const session = openInternalSession(this.#sessions);
       this.#session = session;
       try {

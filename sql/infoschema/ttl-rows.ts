@@ -2,7 +2,7 @@
 
 import { type Datum, parseDateTime, stableTableId } from '../../engine/index.ts';
 import { readTtlHistory, readTtlStatuses, type TtlJob } from '../background/ttl-records.ts';
-import { whyTtlIsPaused } from '../background/ttl-scheduler.ts';
+import { readTtlPauses } from '../background/ttl-scheduler.ts';
 import { ttlOf, whyInactive } from '../schema/catalog/table-ttl.ts';
 import { type RowProviders, timeOf, type VirtualContext, type VirtualRow } from './virtual-rows.ts';
 
@@ -49,7 +49,7 @@ async function tableStatus(context: VirtualContext): Promise<VirtualRow[]> {
   const { server, catalog, statement } = context;
   const statuses = await readTtlStatuses(server.storage.snapshot(await server.storage.currentTs()));
   const byIdentity = new Map(statuses.map((status) => [status.identity, status]));
-  const paused = await whyTtlIsPaused(server);
+  const whyPaused = await readTtlPauses(server, catalog);
   return [...catalog.databases.values()].flatMap(({ info: database, tables }) =>
     [...tables.values()].flatMap((table) => {
       const ttl = ttlOf(table);
@@ -62,7 +62,7 @@ async function tableStatus(context: VirtualContext): Promise<VirtualRow[]> {
         ...(current && currentJobColumns(current, context)),
         table_schema: database.name,
         table_name: table.name,
-        paused_reason: whyInactive(ttl) ?? paused ?? null,
+        paused_reason: whyInactive(ttl) ?? whyPaused(database.name, table.name) ?? null,
       };
     }),
   );

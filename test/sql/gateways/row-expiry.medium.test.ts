@@ -170,10 +170,39 @@ test('a replica expires no rows until it is promoted', async (t) => {
   await run("CHANGE REPLICATION SOURCE TO SOURCE_HOST = 'source'");
   await run(`CREATE TABLE t (at DATETIME) ${TTL}`, `INSERT INTO t VALUES (${OLD})`);
   await world.run(2000);
-  assert.deepEqual(await rows('SELECT paused_reason FROM t, mysql.tidb_ttl_table_status'), ['the server is a replica']);
+  assert.deepEqual(await rows('SELECT paused_reason FROM t, mysql.tidb_ttl_table_status'), ["the table is replicated by channel ''"]);
   await run('RESET REPLICA ALL');
   await world.run(7000);
   assert.deepEqual(await rows('SELECT * FROM t'), []);
+});
+
+test('only the tables that a channel includes or a read-only database contains are paused', async (t) => {
+  const { world, rows, run } = await open(t, { openSourceDecoder: () => assert.fail('the channel is never started') });
+  await run(
+    'SET GLOBAL tidb_ttl_job_enable = OFF',
+    "CHANGE REPLICATION SOURCE TO SOURCE_HOST = 'source' FOR CHANNEL 'one'",
+    "CHANGE REPLICATION SOURCE TO SOURCE_HOST = 'source' FOR CHANNEL 'two'",
+    "CHANGE REPLICATION FILTER REPLICATE_DO_TABLE = (shop.sale) FOR CHANNEL 'one'",
+    `CHANGE REPLICATION FILTER REPLICATE_REWRITE_DB = ((shard, merged)), REPLICATE_IGNORE_DB = (shop, frozen)
+       FOR CHANNEL 'two'`,
+  );
+  const tables = ['frozen.t', 'merged.t', 'shard.t', 'shop.own', 'shop.sale'];
+  for (const table of tables) {
+    await run(`CREATE DATABASE IF NOT EXISTS ${table.split('.')[0]}`);
+    await run(`CREATE TABLE ${table} (at DATETIME) ${TTL}`, `INSERT INTO ${table} VALUES (${OLD})`);
+  }
+  await run('ALTER DATABASE frozen READ ONLY = 1', 'SET GLOBAL tidb_ttl_job_enable = ON');
+  await world.run(3000);
+  const reasons = "SELECT IFNULL(paused_reason, '') FROM mysql.tidb_ttl_table_status ORDER BY table_schema, table_name";
+  assert.deepEqual(await rows(reasons), [
+    'the database is read-only',
+    "the table is replicated by channel 'two'",
+    '',
+    '',
+    "the table is replicated by channel 'one'",
+  ]);
+  const counts = tables.map((table) => `(SELECT COUNT(*) FROM ${table})`);
+  assert.deepEqual(await rows(`SELECT CONCAT(${counts.join()})`), ['11001']);
 });
 
 test('expired rows that cannot be deleted are counted, and the rest of their batch is deleted', async (t) => {

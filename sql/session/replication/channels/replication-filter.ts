@@ -78,6 +78,12 @@ export class ReplicationFilter {
     return this.admitsDatabase(database) && this.#passesTableRules([`${database}.${table}`]);
   }
 
+  /** Returns whether rows of the source can reach this table. None reach a database that is only rewritten to another. */
+  includesLocalTable(database: string, table: string): boolean {
+    const isTarget = this.rewrite(database) === database || [...this.#databaseRewrites.values()].includes(database);
+    return isTarget && this.admitsRows(database, table);
+  }
+
   /** A statement without a default database passes. */
   admitsDatabase(database: string): boolean {
     if (database === '') return true;
