@@ -29,6 +29,7 @@ import {
   decodeBinlogStart,
   MAX_SKEW_MS,
   rangesOfObjects,
+  relayRange,
 } from '../sql/index.ts';
 import { type ClusterView, PACKED_PAIRS, type Snapshot, type Storage, TransactionError } from '../tikv-lite/index.ts';
 import { BlockReader, BlockWriter } from './block-file.ts';
@@ -146,10 +147,13 @@ async function findBaseBackup(
   return (await manifestsIn(target)).findLast((copy) => copy.timeMs <= sinceMs && isSameScope(copy.scope, scope));
 }
 
-/** Returns the key ranges that a backup at `ts` contains, in key order. The records with credentials are left out. */
+/** Returns the key ranges that a backup at `ts` contains, in key order. It has no credentials and no relay logs. */
 async function keyRangesToBackUp(storage: Storage, ts: Ts, scope: Scope): Promise<readonly KeyRange[]> {
   if (scope === undefined)
-    return rangesWithout({ start: MIN_KEY }, secretRange).flatMap((range) => rangesWithout(range, channelRange));
+    return [secretRange, channelRange, relayRange].reduce<readonly KeyRange[]>(
+      (ranges, omitted) => ranges.flatMap((range) => rangesWithout(range, omitted)),
+      [{ start: MIN_KEY }],
+    );
   const ranges = await rangesOfObjects(storage.snapshot(ts), scope);
   if (ranges === undefined) throw new BackupError(`${scopeText(scope)} was dropped or renamed as the backup began`);
   return ranges;

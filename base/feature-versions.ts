@@ -106,6 +106,8 @@ export const FEATURES = {
   'managed-backups': 28,
   /** Schema diffs name the moved tables and the changed programs. */
   'schema-load-hints': 28,
+  /** Replication channels store the events that they have received and not applied. */
+  'relay-logs': 28,
   /** Gateways list their metadata locks for each other. */
   'metadata-lock-reports': 28,
   /** ALTER DATABASE … READ ONLY is stored and enforced. */

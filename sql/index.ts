@@ -133,6 +133,7 @@ export { lockText, tablesById } from './session/monitoring/locks/lock-text.ts';
 export type { TransactionReport } from './session/monitoring/locks/transaction-reports.ts';
 export type { BinlogDumpReader } from './session/replication/binlog-reader.ts';
 export { channelRange } from './session/replication/channels/channel-records.ts';
+export { relayRange } from './session/replication/channels/relay-records.ts';
 export { filterStatementText } from './session/replication/selection/selected-statement.ts';
 export {
   isInternalAccount,

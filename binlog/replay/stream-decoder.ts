@@ -80,6 +80,7 @@ export class SourceDecoder implements StreamDecoder {
   readonly #zonesByThread = new LruCache<number, string>(MAX_TRACKED_THREADS);
   #timeZone: string | undefined;
   readonly #tables = new Map<number, SourceTable>();
+  readonly #unpackedTables = new LruCache<number, SourceTable>(MAX_TABLE_MAPS);
   readonly #catalogSnapshot: readonly CatalogDatabase[];
 
   /** A restore passes the schema of the snapshot that the events follow. */
@@ -284,7 +285,7 @@ export class SourceDecoder implements StreamDecoder {
       throw new DamagedLog('a rows event has no table map; start at the position of a GTID event');
     const rows = new EventRows(event, table, { startsStatement: !this.#isInStatement, timeZone: this.#timeZone });
     this.#isInStatement = !rows.endsStatement;
-    return this.#addTransactionStep({ kind: 'rows', rows }, event.body.length);
+    return this.#addTransactionStep({ kind: 'rows', rows }, table.body.length + event.body.length);
   }
 
   #addTransactionStep(step: SourceStep, bytes: number): SourceChunk | undefined {
@@ -312,10 +313,17 @@ export class SourceDecoder implements StreamDecoder {
     return Buffer.concat([head, source.body, body]);
   }
 
-  unpack(bytes: Uint8Array, timeZone?: string): ReplayedRows {
+  unpack(bytes: Uint8Array, timeZone?: string, startsStatement = true): ReplayedRows {
     const reader = new ByteReader(bytes);
     const type = reader.u8();
-    const table = new SourceTable(reader.bytes(reader.u32le()), this.#isMariaDb);
-    return new EventRows({ type, body: reader.bytes(reader.remaining) }, table, { startsStatement: true, timeZone });
+    const map = reader.bytes(reader.u32le());
+    const number = tableNumberOf(map);
+    let table = this.#unpackedTables.get(number);
+    if (table?.body.equals(map) !== true) {
+      // The copy keeps the cache from holding on to the rows.
+      table = new SourceTable(Buffer.from(map), this.#isMariaDb);
+      this.#unpackedTables.set(number, table);
+    }
+    return new EventRows({ type, body: reader.bytes(reader.remaining) }, table, { startsStatement, timeZone });
   }
 }

@@ -55,7 +55,10 @@ export async function readTtlPauses(
   if (holder === RESTORE_LOCK.connectionId) return () => 'a RESTORE is running';
   const { storage } = server;
   const channels = await readChannels(storage.snapshot(await storage.currentTs()));
-  const filters = channels.map(({ channel }) => ({ name: channel.name, filter: new ReplicationFilter(channel.filter) }));
+  const filters = channels.map(({ channel }) => ({
+    name: channel.name,
+    filter: new ReplicationFilter(channel.filter),
+  }));
   return (database, table) => {
     const found = filters.find(({ filter }) => filter.includesLocalTable(database, table));
     if (found !== undefined) return `the table is replicated by channel '${found.name}'`;

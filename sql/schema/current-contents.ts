@@ -45,6 +45,8 @@ import type { TableRowCount } from './statistics/table-count.ts';
 import { summaryOf } from './statistics/table-summary.ts';
 
 const METADATA = prefixRange(keyOf('m'));
+/** Relay logs are left out without being read, because they may not fit in memory. */
+const RELAY_LOGS = prefixRange(keyOf('mshoal:replica:relay:'));
 /** These records describe past or unfinished work, and may quote its statements, rows or errors. */
 const WORK_RECORDS = ['binlog:notes', 'binlog:order', 'hidden-table', 'replica:report', 'ttl', 'xa'];
 const OMITTED_METADATA = [
@@ -71,7 +73,10 @@ function isCopiedUnchanged(key: Key): boolean {
 
 /** Yields the pairs in pages, in no particular order. Unfinished schema changes are rolled back in them. */
 export async function* currentContents(source: Source): AsyncGenerator<readonly KvPair[]> {
-  const metadata = await scanAll(source.reader, METADATA);
+  const metadata = [
+    ...(await scanAll(source.reader, { ...METADATA, end: RELAY_LOGS.start })),
+    ...(await scanAll(source.reader, { ...METADATA, start: RELAY_LOGS.end as Key })),
+  ];
   const schema = new BackedUpSchema(metadata);
   const version = parseCounter(schema.get(schemaVersionKey));
   yield metadata.filter(({ key }) => isCopiedUnchanged(key));

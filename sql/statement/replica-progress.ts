@@ -6,6 +6,8 @@ export interface AppliedPosition {
   readonly position: number;
   /** The GTIDs that this channel has applied. */
   readonly gtids: string;
+  /** The offset in the relay log after the last applied transaction. */
+  readonly relayOffset?: number | undefined;
   /** The number of events that sql_replica_skip_counter still has to skip. */
   readonly skipEvents?: number | undefined;
   /** The DDL statements of an unfinished source transaction that have committed ahead of its rows. */

@@ -67,6 +67,8 @@ export type SourceStep =
 export interface TransactionEnd extends LogPosition {
   readonly outcome: 'commit' | 'rollback' | 'prepare';
   readonly eventCount: number;
+  /** Where the transaction ends in the relay log, if it comes from one. */
+  readonly relayOffset?: number | undefined;
 }
 
 /** A whole transaction, or a consecutive part of a large one. */
@@ -83,13 +85,13 @@ export interface SourceChunk {
 export interface StreamDecoder {
   /** Set it before the first event is decoded. */
   defaults: SourceDefaults;
-  /** The server that wrote the last decoded event. */
-  readonly server: SourceServer;
+  /** The server that wrote the last decoded event. A decoder that only unpacks rows must be given it. */
+  server: SourceServer;
   /** The position after the last decoded event. */
   readonly position: LogPosition;
   /** Yields the chunks that the event completes. They refer to its bytes. Throws error 13122 for a damaged event. */
   decode(event: Buffer): Iterable<SourceChunk>;
-  /** Serializes decoded rows without their time zone, so that they can be stored until their XA transaction ends. */
+  /** Serializes decoded rows without their time zone, for a relay log or until their XA transaction ends. */
   pack(rows: ReplayedRows): Uint8Array;
-  unpack(bytes: Uint8Array, timeZone?: string): ReplayedRows;
+  unpack(bytes: Uint8Array, timeZone?: string, startsStatement?: boolean): ReplayedRows;
 }

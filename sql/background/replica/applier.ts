@@ -33,7 +33,7 @@ import { isSavepoint, ReplicatedStatement } from './replicated-statement.ts';
 
 export interface ApplierOptions extends PositionRules, ApplierSessionOptions {
   readonly server: ServerContext;
-  readonly input: { readonly queue: ChunkQueue; readonly decoder: StreamDecoder };
+  readonly input: { readonly queue: ChunkInput; readonly decoder: StreamDecoder };
   readonly filter: ApplierFilter;
   readonly progress: ReplicaProgress;
   /** Large transactions commit in parts, which keeps them within the limits. Nothing may read the data meanwhile. */
@@ -43,6 +43,11 @@ export interface ApplierOptions extends PositionRules, ApplierSessionOptions {
   /** Called between transactions. Its error ends the run. */
   checkInterrupted?(): void;
   onCommit?(transactions: number): void;
+}
+
+interface ChunkInput extends Pick<ChunkQueue, 'first' | 'peek' | 'shift'> {
+  /** Called when the whole transactions that were taken have committed. */
+  release?(): void;
 }
 
 interface ApplierDelay {
@@ -90,6 +95,7 @@ export class Applier {
         else if (isBatchable(first)) await this.#applyBatch(session, this.#takeBatch());
         else await this.#applyUnbatched(session, first);
         this.applying = undefined;
+        input.queue.release?.();
       }
       return 'until';
     } finally {
@@ -228,6 +234,7 @@ export class Applier {
     const { xid } = transaction;
     if (xid !== undefined && treatment !== 'ignore') await session.beginPreparedXa(xid);
     for (let chunk = await queue.peek(); chunk !== undefined && !this.#isStopped; chunk = await queue.peek()) {
+      if (chunk.transaction === undefined) return;
       queue.shift();
       const { steps, end } = chunk;
       const before = this.#position;

@@ -37,8 +37,9 @@ export class ChannelPosition {
     this.#gtids = gtids;
   }
 
-  static of(rules: PositionRules, { file, position, skipEvents, partial, gtids }: AppliedPosition): ChannelPosition {
-    return new ChannelPosition(rules, { file, position, skipEvents, partial }, gtidsOf(gtids));
+  static of(rules: PositionRules, applied: AppliedPosition): ChannelPosition {
+    const { file, position, relayOffset, skipEvents, partial, gtids } = applied;
+    return new ChannelPosition(rules, { file, position, relayOffset, skipEvents, partial }, gtidsOf(gtids));
   }
 
   get appliedPosition(): AppliedPosition {
@@ -57,16 +58,21 @@ export class ChannelPosition {
   /** Returns the position after a transaction, or after events between transactions. */
   afterTransaction(
     transaction: SourceTransaction | undefined,
-    { file, position, eventCount }: TransactionEnd,
+    { file, position, relayOffset, eventCount }: TransactionEnd,
   ): ChannelPosition {
     const { skipEvents = 0 } = this.#position;
     if (transaction === undefined || this.actionFor(transaction) === 'ignore') {
-      return new ChannelPosition(this.#rules, { ...this.#position, file, position }, this.#gtids);
+      return new ChannelPosition(this.#rules, { ...this.#position, file, position, relayOffset }, this.#gtids);
     }
     const { gtid } = transaction;
     const gtids =
       gtid === undefined ? this.#gtids : this.#gtids.union(GtidSet.of(gtid.source, gtid.number, gtid.number));
-    const place = { file, position, skipEvents: skipEvents > eventCount ? skipEvents - eventCount : undefined };
+    const place = {
+      file,
+      position,
+      relayOffset,
+      skipEvents: skipEvents > eventCount ? skipEvents - eventCount : undefined,
+    };
     return new ChannelPosition(this.#rules, place, gtids);
   }
 

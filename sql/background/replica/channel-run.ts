@@ -1,6 +1,6 @@
 /**
- * Runs one channel for one epoch. Each attempt reads the committed position, connects, and applies until something
- * fails. So every failure, of the connection or of the cluster, is recovered from in the same way as a crash.
+ * Runs one channel for one epoch. The receiver and the applier share a relay log, and each recovers from its failures
+ * alone: the receiver connects again at the end of the log, and the applier starts again at the committed position.
  */
 
 import { type Logger, recoverWith, withTimeout } from '../../../base/index.ts';
@@ -19,12 +19,14 @@ import {
 import { gtidsOf } from '../../session/replication/channels/channel-status.ts';
 import { ReplicationFilter } from '../../session/replication/channels/replication-filter.ts';
 import type { ServerContext } from '../../session/state/server-context.ts';
+import type { ReplicaProgress } from '../../statement/replica-progress.ts';
 import type { SourceTransaction, StreamDecoder } from '../../statement/source-stream.ts';
 import { Applier } from './applier.ts';
 import { ApplyFailure, isLockConflict, isTransient, sqlErrorOf } from './apply-failure.ts';
 import { ChannelFilter } from './channel-filter.ts';
 import { gtidText } from './channel-position.ts';
 import { isFatal, Receiver } from './receiver.ts';
+import { RelayLog } from './relay-log.ts';
 
 export interface RunningChannelOptions {
   readonly server: ServerContext;
@@ -51,12 +53,15 @@ export class RunningChannel {
   #isStopped = false;
   #receiver: Receiver | undefined;
   #applier: Applier | undefined;
-  #wakeFromSleep: (() => void) | undefined;
+  #log: RelayLog | undefined;
+  #logClosing: Promise<void> | undefined;
+  readonly #sleepers = new Set<() => void>();
   #source = { serverId: 0, uuid: '' };
   /** The consecutive failures to connect, and the consecutive lock conflicts. */
   #failedConnectCount = 0;
   #lockConflictCount = 0;
   #connectionError: ChannelError | undefined;
+  #saveError: ChannelError | undefined;
   #retriedError: ChannelError | undefined;
   /** The transaction that is being retried, so that the lag grows meanwhile. */
   #retriedTransaction: ChannelReport['oldest'];
@@ -70,27 +75,27 @@ export class RunningChannel {
   }
 
   get report(): ChannelReport {
-    const receiver = this.#receiver;
+    const [receiver, log] = [this.#receiver, this.#log];
     const source = receiver?.source ?? this.#source;
     return {
       epoch: this.epoch,
       isConnected: receiver?.isConnected === true,
       sourceId: source.serverId,
       sourceUuid: source.uuid,
-      received: receiver?.hasReceived === true ? receiver.decoder.position : undefined,
-      receivedGtids: receiver?.gtids.toString() ?? '',
-      queuedBytes: receiver?.queue.bytes ?? 0,
+      received: log?.received,
+      receivedGtids: log?.gtids.toString() ?? '',
+      queuedBytes: log?.bytes ?? 0,
+      isFull: log?.isFull,
       oldest: this.#oldestUnappliedTransaction(),
-      connectionError: this.#connectionError,
+      connectionError: this.#connectionError ?? this.#saveError,
       retriedError: this.#retriedError,
     };
   }
 
   #oldestUnappliedTransaction(): ChannelReport['oldest'] {
-    const receiver = this.#receiver;
-    const transaction = this.#applier?.applying ?? receiver?.queue.oldestTransaction;
+    const transaction = this.#applier?.applying ?? this.#log?.oldestTransaction;
     if (transaction === undefined) return this.#retriedTransaction;
-    const committedMs = Math.round(transaction.seconds * 1000 + (receiver?.clockOffsetMs ?? 0));
+    const committedMs = Math.round(transaction.seconds * 1000 + (this.#log?.source?.clockOffsetMs ?? 0));
     return { gtid: gtidText(transaction) ?? 'ANONYMOUS', committedMs };
   }
 
@@ -106,9 +111,17 @@ export class RunningChannel {
     this.#isStopped = true;
     this.stopReceiving();
     applier?.stop();
-    this.#wakeFromSleep?.();
+    void this.closeLog();
     if (isShutdown) applier?.interruptStatement();
     else if (applier?.applying !== undefined) void this.#interruptUnlessBusy(applier);
+  }
+
+  /** Resolves when what was received is saved for the next run. It never rejects. */
+  async closeLog(): Promise<void> {
+    this.#receiver?.close();
+    this.#logClosing ??= this.#log?.close();
+    for (const wake of this.#sleepers) wake();
+    await this.#logClosing;
   }
 
   /** A statement without a job may be waiting for a lock. It is fenced, so it could not commit anyway. */
@@ -120,73 +133,131 @@ export class RunningChannel {
   }
 
   async #sleep(delayMs: number): Promise<void> {
-    if (this.#isStopped) return;
+    if (this.#isStopped || this.#logClosing !== undefined) return;
+    let wake = (): void => undefined;
     const woken = new Promise<void>((resolve) => {
-      this.#wakeFromSleep = resolve;
+      wake = resolve;
     });
+    this.#sleepers.add(wake);
     await withTimeout(this.#options.server.env.timers, Math.min(delayMs, MAX_SLEEP_MS), woken);
+    this.#sleepers.delete(wake);
   }
 
   async #run(): Promise<void> {
-    while (this.#isReceiving) {
-      try {
-        await this.#connectAndApply();
-      } catch (error) {
-        // If the failure cannot be recorded, the next attempt meets it again.
-        if (!this.#isStopped) await this.#applierFailed(error).catch(recoverWith(() => this.#sleep(RETRY_MS)));
-      }
+    while (!this.#isStopped && (this.#isReceiving || this.#channel.applies)) await this.#attempt(() => this.#runLog());
+  }
+
+  /** Returns the result of `work`, or undefined after it has handled a failure. */
+  async #attempt<T>(work: () => Promise<T>): Promise<T | undefined> {
+    try {
+      return await work();
+    } catch (error) {
+      // If the failure cannot be recorded, the next attempt meets it again.
+      if (!this.#isStopped) await this.#applierFailed(error).catch(recoverWith(() => this.#sleep(RETRY_MS)));
+      return undefined;
     }
   }
 
-  async #connectAndApply(): Promise<void> {
-    const { server, sessions, openDecoder } = this.#options;
-    const { storage, binlog, globals } = server;
+  /** Returns the committed position, or undefined if the run has ended. */
+  async #settledProgress(): Promise<ReplicaProgress | undefined> {
+    const [{ storage }, { name }] = [this.#options.server, this.#channel];
+    // DDL of an earlier applier moves the position if it succeeds, so its outcome must be known first.
+    while (!this.#isStopped && (await hasReplicatedJob(storage, name))) await this.#sleep(JOB_POLL_MS);
+    const progress = await readProgress(storage.snapshot(await storage.currentTs()), name);
+    if (progress?.epoch !== this.epoch) this.stop({ isShutdown: false });
+    return this.#isStopped ? undefined : progress;
+  }
+
+  async #executedGtids({ gtids }: ReplicaProgress): Promise<GtidSet> {
+    return ((await this.#options.server.binlog?.status())?.executed ?? GtidSet.empty).union(gtidsOf(gtids));
+  }
+
+  async #runLog(): Promise<void> {
+    const { server, openDecoder } = this.#options;
+    const progress = await this.#settledProgress();
+    if (progress === undefined) return;
+    const onSave = (failure: SqlError | undefined): void => this.#onSave(failure);
+    const log = new RelayLog({ server, channel: this.#channel.name, decoder: openDecoder(), onSave }, progress);
+    await log.open(progress);
+    if (this.#isStopped) return log.close();
+    this.#log = log;
+    const receiving = (async () => {
+      while (this.#isReceiving && this.#logClosing === undefined)
+        await this.#attempt(() => this.#receive(log, progress));
+    })();
+    if (!this.#channel.applies) await receiving;
+    else while (!this.#isStopped && (await this.#attempt(() => this.#apply(log))) !== 'ended');
+    await Promise.all([this.closeLog(), receiving]);
+    [this.#log, this.#logClosing] = [undefined, undefined];
+  }
+
+  /** Receives on one connection. Whatever was applied after `opened` is among the log's GTIDs. */
+  async #receive(log: RelayLog, opened: ReplicaProgress): Promise<void> {
+    const { server, openDecoder } = this.#options;
+    const { source } = this.#channel;
+    const from =
+      source.SOURCE_AUTO_POSITION === 1 ? (await this.#executedGtids(opened)).union(log.gtids) : log.received;
+    if (!this.#isReceiving || this.#logClosing !== undefined) return;
+    const decoder = openDecoder();
+    const receiver = new Receiver(server, source, decoder, log);
+    this.#receiver = receiver;
+    const failure = await receiver.run(from, () => this.#onConnected(decoder));
+    this.#source = receiver.source ?? this.#source;
+    if (failure !== undefined) await this.#receiverFailed(failure, receiver.hasReceived);
+  }
+
+  /** Applies until the run stops, or until the log must be opened again because it lacks the next transaction. */
+  async #apply(log: RelayLog): Promise<'ended'> {
+    const { server, sessions } = this.#options;
     const channel = this.#channel;
-    // DDL of an earlier run moves the position if it succeeds, so its outcome must be known first.
-    if (await hasReplicatedJob(storage, channel.name)) return this.#sleep(JOB_POLL_MS);
-    const progress = await readProgress(storage.snapshot(await storage.currentTs()), channel.name);
-    if (progress?.epoch !== this.epoch) return this.stop({ isShutdown: false });
-    const executed = ((await binlog?.status())?.executed ?? GtidSet.empty).union(gtidsOf(progress.gtids));
-    if (!this.#isReceiving) return;
-    const receiver = new Receiver(server, channel.source, openDecoder());
+    const progress = await this.#settledProgress();
+    if (progress === undefined || !log.rewind(progress)) return 'ended';
+    const executed = await this.#executedGtids(progress);
+    if (this.#isStopped) return 'ended';
     const warn = (message: string): void => this.#options.logger?.warn(this.#logFields, message);
     const delayMs = channel.source.SOURCE_DELAY * 1000;
     const remainingMs = ({ seconds }: SourceTransaction): number =>
-      seconds * 1000 + delayMs + receiver.clockOffsetMs - server.env.clock.nowMs();
+      seconds * 1000 + delayMs + (log.source?.clockOffsetMs ?? 0) - server.env.clock.nowMs();
     const applier = new Applier({
       ...{ server, sessions, progress, executed, warn },
       channel: channel.name,
       isRestore: false,
-      input: receiver,
+      input: { queue: log, decoder: log.decoder },
       filter: new ChannelFilter(new ReplicationFilter(channel.filter), warn),
       until: channel.until,
-      ignoredServerIds: [globals.number('server_id'), ...channel.source.IGNORE_SERVER_IDS],
+      ignoredServerIds: [server.globals.number('server_id'), ...channel.source.IGNORE_SERVER_IDS],
       delay: delayMs === 0 ? undefined : { remainingMs, sleep: (ms) => this.#sleep(ms) },
       onCommit: (transactions) => this.#onCommitted(transactions),
     });
-    [this.#receiver, this.#applier] = [receiver, applier];
-    const received = receiver.run(channel.source.SOURCE_AUTO_POSITION === 1 ? executed : progress, () =>
-      this.#onConnected(),
-    );
+    this.#applier = applier;
+    // An error that concerned no transaction, such as an unreachable binlog, has passed.
+    if (this.#retriedTransaction === undefined) this.#retriedError = undefined;
     try {
-      if (channel.applies && (await applier.run()) === 'until') return void (await this.#stopApplier(undefined));
-      const failure = await received;
-      if (failure !== undefined) await this.#receiverFailed(failure, receiver.hasReceived);
+      if ((await applier.run()) === 'until') await this.#stopApplier(undefined);
+      return 'ended';
     } finally {
-      receiver.close();
-      this.#source = receiver.source ?? this.#source;
       this.#retriedTransaction = applier.applying === undefined ? undefined : this.#oldestUnappliedTransaction();
-      [this.#receiver, this.#applier] = [undefined, undefined];
+      this.#applier = undefined;
     }
   }
 
-  #onConnected(): void {
+  #onSave(failure: SqlError | undefined): void {
+    // A save is interrupted if the run is fenced, which the next reconciliation finds out.
+    if (failure?.errno === sqlErrors.queryInterrupted().errno) return;
+    if (failure !== undefined && this.#saveError === undefined) {
+      const fields = { ...this.#logFields, errno: failure.errno };
+      this.#options.logger?.warn(fields, 'failed to write the relay log; will retry');
+    }
+    this.#saveError = failure && this.#channelError(failure.errno, `Relay log write failure: ${failure.message}`);
+  }
+
+  #onConnected({ defaults }: StreamDecoder): void {
     this.#failedConnectCount = 0;
     this.#connectionError = undefined;
     // An error from before the connection, such as an unreachable binlog, has passed.
     if (this.#retriedTransaction === undefined) this.#retriedError = undefined;
     this.#options.logger?.info(this.#logFields, 'connected to the replication source');
-    if (this.#receiver?.decoder.defaults.systemTimeZone === undefined) {
+    if (defaults.systemTimeZone === undefined) {
       this.#options.logger?.warn(
         this.#logFields,
         "failed to identify the source's system time zone; replicated DDL and index expressions use this server's, until the global time_zone names the source's",
@@ -263,6 +334,8 @@ export class RunningChannel {
 
   /** Returns false if the channel has been stopped or taken over already. */
   async #stopApplier(applierError: ChannelError | undefined): Promise<boolean> {
+    // The next run may begin on another gateway, and must find the transaction at which this one stops.
+    await this.#log?.saveNow();
     const isOwn = await this.#editStoredChannel(({ channel, progress }, transaction) =>
       withNewFencingEpoch({ channel: { ...channel, applies: false, applierError }, progress }, transaction),
     );

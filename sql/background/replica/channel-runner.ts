@@ -99,7 +99,7 @@ export class ChannelRunner implements LocalChannels {
     const stored = await readChannels(storage.snapshot(await storage.currentTs()));
     for (const [name, run] of this.#runningChannels) {
       const found = stored.find(({ channel }) => channel.name === name);
-      if (found?.progress.epoch !== run.epoch) this.#stopChannel(name, run);
+      if (found?.progress.epoch !== run.epoch) await this.#stopChannel(name, run);
       else if (!found.channel.receives) run.stopReceiving();
     }
     const current: StoredChannel[] = [];
@@ -110,12 +110,14 @@ export class ChannelRunner implements LocalChannels {
     for (const [name, run] of this.#runningChannels) await this.#publishReport(name, run.report);
   }
 
-  #stopChannel(name: string, run: RunningChannel): void {
+  /** Resolves when the next run can find what this one has received. */
+  #stopChannel(name: string, run: RunningChannel): Promise<void> {
     this.#runningChannels.delete(name);
     this.#lastPublishedReports.delete(name);
     this.#stoppingChannels.add(run);
     run.stop({ isShutdown: false });
     void run.done.then(() => this.#stoppingChannels.delete(run));
+    return run.closeLog();
   }
 
   /** Starts a channel here if it should run and no live gateway runs it. Returns its new records. */

@@ -1,10 +1,14 @@
-/** The bounded queue between a channel's receiver and its applier, which takes the place of MySQL's relay log. */
+/** The bounded queue between the events of a point-in-time restore and its applier. */
 
 import { MAX_QUEUED_BYTES } from '../../session/replication/limits.ts';
-import type { SourceChunk, SourceTransaction } from '../../statement/source-stream.ts';
+import type { SourceChunk } from '../../statement/source-stream.ts';
 
-/** An estimate of the memory that a chunk needs in addition to its events. */
+/** An estimate of the space that a chunk needs in addition to its events. The offsets of stored relay logs depend on it. */
 const CHUNK_OVERHEAD_BYTES = 256;
+
+export function sizeOf({ bytes }: Pick<SourceChunk, 'bytes'>): number {
+  return bytes + CHUNK_OVERHEAD_BYTES;
+}
 
 export class ChunkQueue {
   #chunks: SourceChunk[] = [];
@@ -22,17 +26,11 @@ export class ChunkQueue {
     return this.#chunks[this.#nextChunkIndex];
   }
 
-  /** The first queued transaction. */
-  get oldestTransaction(): SourceTransaction | undefined {
-    return this.#chunks.find(({ transaction }, i) => i >= this.#nextChunkIndex && transaction !== undefined)
-      ?.transaction;
-  }
-
   /** Returns a promise to wait for if the queue is full. */
   push(chunk: SourceChunk): Promise<void> | undefined {
     if (this.#hasEnded) return undefined;
     this.#chunks.push(chunk);
-    this.bytes += chunk.bytes + CHUNK_OVERHEAD_BYTES;
+    this.bytes += sizeOf(chunk);
     this.#wakeApplier?.();
     this.#wakeApplier = undefined;
     if (this.bytes < MAX_QUEUED_BYTES) return undefined;
@@ -55,7 +53,7 @@ export class ChunkQueue {
   shift(): void {
     const { first } = this;
     if (first === undefined) return;
-    this.bytes -= first.bytes + CHUNK_OVERHEAD_BYTES;
+    this.bytes -= sizeOf(first);
     if (++this.#nextChunkIndex * 2 >= this.#chunks.length)
       [this.#chunks, this.#nextChunkIndex] = [this.#chunks.slice(this.#nextChunkIndex), 0];
     if (this.bytes >= MAX_QUEUED_BYTES) return;

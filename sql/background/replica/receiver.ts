@@ -1,6 +1,6 @@
-/** One connection to a channel's source: it logs in, requests the binlog, and decodes the events into a queue. */
+/** One connection to a channel's source: it logs in, requests the binlog, and decodes the events into a relay log. */
 
-import { GtidSet, isTaggedSource, SqlError, sqlErrors } from '../../../engine/index.ts';
+import { type GtidSet, isTaggedSource, SqlError, sqlErrors } from '../../../engine/index.ts';
 import { heartbeatSeconds, type SourceSettings } from '../../session/replication/channels/source-settings.ts';
 import { requestBinlog, type SourceIdentity } from '../../session/replication/source/request-binlog.ts';
 import {
@@ -15,7 +15,7 @@ import type { ServerContext } from '../../session/state/server-context.ts';
 import { requireVariable } from '../../session/variables/variable-definition.ts';
 import type { LogPosition } from '../../statement/binary-log.ts';
 import type { StreamDecoder } from '../../statement/source-stream.ts';
-import { ChunkQueue } from './chunk-queue.ts';
+import type { RelayLog } from './relay-log.ts';
 
 const SERVER_UUID = requireVariable('server_uuid');
 const TIME_ZONE = requireVariable('time_zone');
@@ -29,25 +29,24 @@ export function isFatal({ errno }: SqlError): boolean {
 }
 
 export class Receiver {
-  readonly queue = new ChunkQueue();
-  readonly decoder: StreamDecoder;
   source: SourceIdentity | undefined;
-  /** This server's clock minus the source's. */
-  clockOffsetMs = 0;
   /** True from the first event until the connection ends. */
   isConnected = false;
   hasReceived = false;
-  gtids = GtidSet.empty;
+  readonly #log: RelayLog;
+  readonly #decoder: StreamDecoder;
   readonly #server: ServerContext;
   readonly #settings: SourceSettings;
   readonly #connection: SourceConnection;
+  #clockOffsetMs = 0;
   #isClosed = false;
   #allowsTaggedGtids = false;
 
-  constructor(server: ServerContext, settings: SourceSettings, decoder: StreamDecoder) {
+  constructor(server: ServerContext, settings: SourceSettings, decoder: StreamDecoder, log: RelayLog) {
     this.#server = server;
     this.#settings = settings;
-    this.decoder = decoder;
+    this.#decoder = decoder;
+    this.#log = log;
     this.#connection = new SourceConnection(server.env, {
       host: settings.SOURCE_HOST,
       port: settings.SOURCE_PORT,
@@ -74,17 +73,18 @@ export class Receiver {
   }
 
   close(): void {
+    if (this.#isClosed) return;
     this.#isClosed = true;
     this.isConnected = false;
     this.#connection.close();
-    this.queue.end();
+    this.#log.endConnection();
   }
 
   async #requestBinlogDump(from: LogPosition | GtidSet): Promise<void> {
     const { env, globals, systemTimeZone } = this.#server;
     await this.#connection.connect();
     const sourceVersion = await logIn(this.#connection, env.disk, this.#settings);
-    this.decoder.defaults = await readSourceDefaults(this.#connection, {
+    this.#decoder.defaults = await readSourceDefaults(this.#connection, {
       systemTimeZone,
       timeZone: String(globals.get(TIME_ZONE)),
     });
@@ -98,7 +98,7 @@ export class Receiver {
       heartbeatSeconds: heartbeatSeconds(this.#settings, globals.number('replica_net_timeout')),
       from,
     });
-    this.clockOffsetMs = env.clock.nowMs() - this.source.seconds * 1000;
+    this.#clockOffsetMs = env.clock.nowMs() - this.source.seconds * 1000;
   }
 
   async #requireTaggedGtidSupport(): Promise<void> {
@@ -113,7 +113,8 @@ export class Receiver {
   }
 
   async #receiveEvents(onConnected: () => void): Promise<void> {
-    const connection = this.#connection;
+    const [connection, decoder, log] = [this.#connection, this.#decoder, this.#log];
+    let server: StreamDecoder['server'] | undefined;
     while (!this.#isClosed) {
       const packet = connection.poll() ?? (await connection.read());
       if (isEof(packet)) throw connectionLostError('the source ended the binlog stream');
@@ -121,14 +122,17 @@ export class Receiver {
         [this.hasReceived, this.isConnected] = [true, !this.#isClosed];
         onConnected();
       }
-      for (const chunk of this.decoder.decode(packet.subarray(1))) {
+      for (const chunk of decoder.decode(packet.subarray(1))) {
         if (!this.#allowsTaggedGtids && isTaggedSource(chunk.transaction?.gtid?.source ?? ''))
           await this.#requireTaggedGtidSupport();
-        const gtid = chunk.end && chunk.transaction?.gtid;
-        if (gtid !== undefined) this.gtids = this.gtids.union(GtidSet.of(gtid.source, gtid.number, gtid.number));
-        const room = this.queue.push(chunk);
-        if (room !== undefined) await room;
+        while (log.isFull && !this.#isClosed) await log.waitForSpace();
         if (this.#isClosed) return;
+        // The server is known only after the format description, which precedes the first transaction.
+        if (chunk.transaction !== undefined && server !== decoder.server) {
+          ({ server } = decoder);
+          log.source = { defaults: decoder.defaults, server, clockOffsetMs: this.#clockOffsetMs };
+        }
+        log.append(chunk);
       }
     }
   }

@@ -3,7 +3,7 @@
  * they work on any gateway. `background/replica/` runs the channels.
  */
 
-import { pause } from '../../../base/index.ts';
+import { type KeyRange, pause } from '../../../base/index.ts';
 import { GtidSet, sqlErrors } from '../../../engine/index.ts';
 import type { ReplicationCommand, ReplicationOption, ReplicationStatement } from '../../../parser/index.ts';
 import type { Transaction } from '../../../tikv-lite/index.ts';
@@ -24,6 +24,7 @@ import {
   withNewFencingEpoch,
 } from '../replication/channels/channel-records.ts';
 import { gtidsOf } from '../replication/channels/channel-status.ts';
+import { deleteSegments, discardRelayLog } from '../replication/channels/relay-records.ts';
 import { type FilterRules, SELECTION_RULE, withRules } from '../replication/channels/replication-filter.ts';
 import { DEFAULT_SOURCE, withOptions } from '../replication/channels/source-settings.ts';
 import { MAX_CHANNEL_NAME_CHARACTERS, MAX_CHANNELS } from '../replication/limits.ts';
@@ -85,6 +86,7 @@ async function changeSource(
   if (name.length > MAX_CHANNEL_NAME_CHARACTERS || /[\0\n]/.test(name)) throw sqlErrors.wrongReplicaChannelName();
   const [file, position] = [optionValue(options, 'SOURCE_LOG_FILE'), optionValue(options, 'SOURCE_LOG_POS')];
   const hasPosition = file !== undefined || position !== undefined;
+  let discarded: KeyRange | undefined;
   await editChannel(session.server.storage, name, async (stored, transaction) => {
     if (stored === undefined && all.length >= MAX_CHANNELS) throw sqlErrors.tooManyReplicaChannels();
     const { channel, progress } = stored ?? (await newChannel(name, transaction));
@@ -106,8 +108,12 @@ async function changeSource(
       position: Math.max(FIRST_BINLOG_POSITION, Number(position ?? (file === undefined ? from.position : 0))),
     };
     const next = isOtherServer || hasPosition ? progressAt({ ...progress, ...moved }, '', transaction) : progress;
+    // As in MySQL, a running applier keeps its relay log. Only GTIDs can tell another server where that ends.
+    const keepsLog = next === progress || (channel.applies && source.SOURCE_AUTO_POSITION === 1);
+    discarded = keepsLog ? undefined : discardRelayLog(transaction, name);
     return withNewFencingEpoch({ channel: { ...channel, source, until: undefined }, progress: next }, transaction);
   });
+  if (discarded !== undefined) await deleteSegments(session.server.storage, discarded);
 }
 
 async function newChannel(name: string, transaction: Transaction): Promise<StoredChannel> {
@@ -243,18 +249,26 @@ async function reset(session: Session, { all }: Command<'reset'>, selected: read
     if (channel.receives || channel.applies) throw sqlErrors.replicaChannelMustStop(channel.name);
   };
   for (const stored of selected) requireStopped(stored);
-  await editEachChannel(session.server.storage, selected, async (stored, transaction) => {
+  const { storage } = session.server;
+  const discarded: KeyRange[] = [];
+  await editEachChannel(storage, selected, (stored, transaction) => {
     requireStopped(stored);
     const { name, source, filter } = stored.channel;
-    if (all) {
-      for (const { key } of await scanAll(transaction, preparedXaKeyRange(name))) transaction.delete(key);
-      return null;
-    }
+    discarded.push(discardRelayLog(transaction, name));
     const progress = progressAt({ ...stored.progress, ...NO_POSITION, skipEvents: undefined }, '', transaction);
     return withNewFencingEpoch(
       { channel: { format: FORMAT, name, source, filter, receives: false, applies: false }, progress },
       transaction,
     );
+  });
+  // The channel outlasts its segments, so an interrupted deletion can be repeated.
+  for (const range of discarded) await deleteSegments(storage, range);
+  await editEachChannel(storage, all ? selected : [], async (stored, transaction) => {
+    requireStopped(stored);
+    const { name } = stored.channel;
+    discardRelayLog(transaction, name);
+    for (const { key } of await scanAll(transaction, preparedXaKeyRange(name))) transaction.delete(key);
+    return null;
   });
 }
 

@@ -7,8 +7,11 @@ export const MAX_HEARTBEAT_SECONDS = 4_294_967;
 
 /** The socket is paused while this many bytes wait to be decoded. */
 export const MAX_SOCKET_BYTES = 1 << 20;
-/** The receiver stops decoding while this many bytes wait for the applier. There is no relay log on disk. */
+/** The receiver stops decoding while this many bytes wait in memory. A relay log is saved at half of it. */
 export const MAX_QUEUED_BYTES = 8 << 20;
+/** A relay log saves the chunks that stay in memory for a whole interval. */
+export const RELAY_SAVE_INTERVAL_MS = 500;
+export const RELAY_SEGMENT_BYTES = 256 << 10;
 
 /** A batch of source transactions that commit together ends at whichever limit it reaches first. */
 export const MAX_BATCH_TRANSACTIONS = 256;

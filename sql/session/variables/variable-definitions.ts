@@ -514,7 +514,7 @@ relay_log_index|g|str!|
 relay_log_info_repository|g|str|TABLE
 relay_log_purge|g|bool|ON
 relay_log_recovery|g|bool!|OFF
-relay_log_space_limit|g|int!|0|0|18446744073709551615
+relay_log_space_limit|g|int|4294967296|0|18446744073709551615
 replica_allow_batching|g|bool|ON
 replica_allow_higher_version_source|g|bool|ON
 replica_checkpoint_group|g|int|512|32|524280

@@ -88,7 +88,7 @@ export class ReplicationWorkload implements JobWorkload {
     const choice = random.below(16);
     const n = ++this.#count;
     if (choice === 0) {
-      await query(session, 'STOP REPLICA');
+      await query(session, n % 2 === 0 ? 'STOP REPLICA' : 'STOP REPLICA SQL_THREAD');
       await query(session, 'START REPLICA');
       return;
     }

@@ -170,7 +170,9 @@ test('a replica expires no rows until it is promoted', async (t) => {
   await run("CHANGE REPLICATION SOURCE TO SOURCE_HOST = 'source'");
   await run(`CREATE TABLE t (at DATETIME) ${TTL}`, `INSERT INTO t VALUES (${OLD})`);
   await world.run(2000);
-  assert.deepEqual(await rows('SELECT paused_reason FROM t, mysql.tidb_ttl_table_status'), ["the table is replicated by channel ''"]);
+  assert.deepEqual(await rows('SELECT paused_reason FROM t, mysql.tidb_ttl_table_status'), [
+    "the table is replicated by channel ''",
+  ]);
   await run('RESET REPLICA ALL');
   await world.run(7000);
   assert.deepEqual(await rows('SELECT * FROM t'), []);

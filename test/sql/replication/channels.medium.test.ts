@@ -300,6 +300,7 @@ test('a binlog event corrupted in transit stops the receiver, and a silent sourc
   await pair.follow({ options: `SOURCE_PORT = ${(proxy.address() as AddressInfo).port}` });
   await pair.onSource('CREATE TABLE texts (a TEXT)', "INSERT INTO texts VALUES ('marker')");
   assert.match(String((await pair.until('Last_IO_Errno', 13_122))['Last_IO_Error']), /checksum/);
+  await eventually('the applier has caught up', async () => (await pair.status())['Relay_Log_Space'] === 0);
   assert.deepEqual(await linesOf(pair.replica, 'SELECT * FROM texts'), []);
   Object.assign(link, { mode: 'silence', connections: 0 });
   await pair.onReplica('START REPLICA');

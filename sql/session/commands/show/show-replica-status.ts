@@ -38,16 +38,23 @@ function timeOf(error: ChannelError | undefined): string {
     : new Date(error.atMs).toISOString().slice(2, 19).replaceAll('-', '').replace('T', ' ');
 }
 
-function applierState({ channel, oldest, remainingDelaySeconds }: ChannelStatus): string {
+function applierState({ channel, oldest, queuedBytes, remainingDelaySeconds }: ChannelStatus): string {
   if (!channel.applies) return '';
   if (remainingDelaySeconds !== undefined) return 'Waiting until SOURCE_DELAY seconds after source executed event';
-  return oldest === undefined
-    ? 'Replica has read all relay log; waiting for more updates'
-    : 'Applying batch of row changes';
+  if (oldest !== undefined) return 'Applying batch of row changes';
+  return queuedBytes > 0
+    ? 'Reading event from the relay log'
+    : 'Replica has read all relay log; waiting for more updates';
+}
+
+function receiverState({ receiver, isFull }: ChannelStatus): string {
+  return receiver === 'Yes' && isFull
+    ? 'Waiting for the replica SQL thread to free relay log space'
+    : RECEIVER_STATES[receiver];
 }
 
 const COLUMNS: readonly Column[] = [
-  text('Replica_IO_State', ({ receiver }) => RECEIVER_STATES[receiver]),
+  text('Replica_IO_State', receiverState),
   text('Source_Host', ({ channel }) => channel.source.SOURCE_HOST),
   text('Source_User', ({ channel }) => channel.source.SOURCE_USER),
   number('Source_Port', ({ channel }) => channel.source.SOURCE_PORT),

@@ -1,6 +1,7 @@
 /**
  * The KV records of replication channels. A channel has three: its definition, its position
  * (`catalog/replica-progress.ts`), and the report in which the gateway that runs it describes its state to the others.
+ * `relay-records.ts` has its relay log.
  */
 
 import { type Key, type KeyRange, keyOf, prefixRange, type ValueOrPromise } from '../../../../base/index.ts';
@@ -55,7 +56,9 @@ export interface ChannelReport {
   /** The end of what was received, and the received GTIDs. */
   readonly received?: LogPosition | undefined;
   readonly receivedGtids: string;
+  /** The size of the relay log, and whether the receiver must wait for space in it. */
   readonly queuedBytes: number;
+  readonly isFull?: boolean | undefined;
   /** The oldest transaction that was received and not applied, with its commit time by this cluster's clock. */
   readonly oldest?: { readonly gtid: string; readonly committedMs: number } | undefined;
   /** Failures that are being retried. */

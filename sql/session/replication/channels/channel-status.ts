@@ -12,6 +12,7 @@ import {
   reportKey,
   type StoredChannel,
 } from './channel-records.ts';
+import { type RelayHead, readRelayHead, unappliedBytes } from './relay-records.ts';
 
 /** The link between sessions and the component that runs channels on this server, which is in a higher layer. */
 export interface LocalChannels {
@@ -36,6 +37,7 @@ export interface ChannelStatus extends StoredChannel {
   readonly received: LogPosition;
   readonly receivedGtids: string;
   readonly queuedBytes: number;
+  readonly isFull: boolean;
   /** Seconds_Behind_Source. It is undefined while the applier is stopped, or idle without a connection. */
   readonly lagSeconds: number | undefined;
   /** The seconds for which SOURCE_DELAY still holds the next transaction back. */
@@ -52,15 +54,27 @@ export async function channelStatuses({ env, storage, channels }: ChannelServer)
     const { name } = stored.channel;
     const published = await snapshot.get(reportKey(name));
     const report = channels?.reportOf(name) ?? (published && decodeRecord<ChannelReport>(published));
-    statuses.push(statusOf(stored, report, env.clock.nowMs()));
+    statuses.push(statusOf(stored, report, env.clock.nowMs(), await readRelayHead(snapshot, name)));
   }
   return statuses;
 }
 
-export function statusOf(stored: StoredChannel, last: ChannelReport | undefined, nowMs: number): ChannelStatus {
+/** The head of the relay log describes what was received while no run does. */
+export function statusOf(
+  stored: StoredChannel,
+  last: ChannelReport | undefined,
+  nowMs: number,
+  head?: RelayHead,
+): ChannelStatus {
   const { channel, progress } = stored;
   const report = last?.epoch === progress.epoch && (channel.receives || channel.applies) ? last : undefined;
   const isConnected = channel.receives && report?.isConnected === true;
+  const savedBytes = unappliedBytes(head, progress);
+  const saved = savedBytes > 0 ? head : undefined;
+  const { received, receivedGtids, queuedBytes } =
+    report?.received === undefined
+      ? { received: saved?.received, receivedGtids: saved?.gtids, queuedBytes: savedBytes }
+      : report;
   const oldest = report?.oldest;
   const behindSeconds = oldest && Math.max(0, Math.floor((nowMs - oldest.committedMs) / 1000));
   const lagSeconds = channel.applies ? (behindSeconds ?? (isConnected ? 0 : undefined)) : undefined;
@@ -70,9 +84,10 @@ export function statusOf(stored: StoredChannel, last: ChannelReport | undefined,
     receiver: isConnected ? 'Yes' : channel.receives ? 'Connecting' : 'No',
     sourceId: last?.sourceId ?? 0,
     sourceUuid: last?.sourceUuid ?? '',
-    received: report?.received !== undefined && isAtOrAfter(report.received, progress) ? report.received : progress,
-    receivedGtids: gtidsOf(progress.gtids).union(gtidsOf(report?.receivedGtids)).toString(),
-    queuedBytes: report?.queuedBytes ?? 0,
+    received: received !== undefined && isAtOrAfter(received, progress) ? received : progress,
+    receivedGtids: gtidsOf(progress.gtids).union(gtidsOf(receivedGtids)).toString(),
+    queuedBytes,
+    isFull: report?.isFull === true,
     lagSeconds,
     remainingDelaySeconds: channel.applies && remaining > 0 ? remaining : undefined,
     oldest,
