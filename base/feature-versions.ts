@@ -112,6 +112,10 @@ export const FEATURES = {
   'metadata-lock-reports': 28,
   /** ALTER DATABASE … READ ONLY is stored and enforced. */
   'read-only-databases': 28,
+  /** A foreign key is enforced but hidden while a DDL job validates it. */
+  'online-foreign-keys': 28,
+  /** The binlog follows an ALTER TABLE with updates of the rows whose values a replica cannot compute. */
+  'logged-row-updates': 28,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

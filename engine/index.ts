@@ -274,6 +274,7 @@ export {
   isOrderedIndex,
   isVectorIndex,
   lacksSpatialEntries,
+  publicForeignKeys,
   type ReferentialAction,
   type SchemaState,
   stableTableId,

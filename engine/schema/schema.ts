@@ -205,6 +205,12 @@ export interface ForeignKeyInfo {
   readonly referencedColumns: readonly string[];
   readonly onDelete: ReferentialAction;
   readonly onUpdate: ReferentialAction;
+  /** Writers enforce the key, but it is not shown until its DDL job has validated the existing rows. */
+  readonly isPending?: boolean;
+}
+
+export function publicForeignKeys({ foreignKeys }: TableInfo): readonly ForeignKeyInfo[] {
+  return foreignKeys.filter(({ isPending }) => isPending !== true);
 }
 
 export type ReferentialAction = 'NO ACTION' | 'RESTRICT' | 'CASCADE' | 'SET NULL' | 'SET DEFAULT';

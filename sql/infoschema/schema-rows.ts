@@ -1,6 +1,12 @@
 /** The information_schema tables about databases, indexes, constraints and views, and the list of related providers. */
 
-import { type ForeignKeyInfo, isClusteredKey, isGlobalIndex, type TableInfo } from '../../engine/index.ts';
+import {
+  type ForeignKeyInfo,
+  isClusteredKey,
+  isGlobalIndex,
+  publicForeignKeys,
+  type TableInfo,
+} from '../../engine/index.ts';
 import { escapeQuotes } from '../../parser/index.ts';
 import { tablesReadByView } from '../execution/ddl/view-references.ts';
 import { isUpdatable } from '../planning/binder/updatable-view.ts';
@@ -156,7 +162,7 @@ function* keyColumnUsage(context: VirtualContext): Generator<VirtualRow> {
         yield rowOf({ schema, table, constraint: index.name, column, position, foreign: undefined });
       }
     }
-    for (const foreign of table.foreignKeys) {
+    for (const foreign of publicForeignKeys(table)) {
       for (const [position, column] of foreign.columns.entries()) {
         if (isHidden(context, schema, table.name, column)) continue;
         yield rowOf({ schema, table, constraint: foreign.name, column, position, foreign });
@@ -180,7 +186,7 @@ function* tableConstraints(context: VirtualContext): Generator<VirtualRow> {
       if (index.primary) yield row(index.name, 'PRIMARY KEY');
       else if (index.unique) yield row(index.name, 'UNIQUE');
     }
-    for (const { name } of table.foreignKeys) yield row(name, 'FOREIGN KEY');
+    for (const { name } of publicForeignKeys(table)) yield row(name, 'FOREIGN KEY');
     for (const { name, enforced } of table.checks) yield row(name, 'CHECK', enforced);
   }
 }
@@ -204,7 +210,7 @@ function uniqueConstraintName(
 function* referentialConstraints(context: VirtualContext): Generator<VirtualRow> {
   const namesUniqueKey = context.selected.has('UNIQUE_CONSTRAINT_NAME');
   for (const { schema, table } of storedTables(context)) {
-    for (const key of table.foreignKeys) {
+    for (const key of publicForeignKeys(table)) {
       yield {
         CONSTRAINT_CATALOG: CATALOG,
         CONSTRAINT_SCHEMA: schema,

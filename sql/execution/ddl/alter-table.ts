@@ -26,6 +26,7 @@ import { beginTableCopy, endTableCopy } from '../../schema/catalog/unfinished-ch
 import { implicitPrimaryKey } from '../../schema/table/promoted-key.ts';
 import type { WrittenTable } from '../../schema/table/row-changer.ts';
 import { type RowValue, tableRules } from '../../schema/table/table-rules.ts';
+import { checksForeignKeys } from '../../schema/table/write-session.ts';
 import { hasExpressionDefault } from '../dml/assigned-value.ts';
 import { applyActions } from './alter-actions.ts';
 import { resetAutoIncrement } from './auto-increment.ts';
@@ -37,9 +38,14 @@ import { type AlteredTable, logAlteredTable, logPartitionChange } from './compat
 import { isCopyInMysql, mustCopyLikeMysql, withMysqlDefaults } from './compatibility/mysql-copies.ts';
 import { checkGeneratedFromZeroDates, inspectRows, zeroDateError } from './compatibility/row-differences.ts';
 import { checkPartitionsMatchSource, isFromMysql } from './compatibility/source-values.ts';
-import { addedColumns, checkAlgorithm, validateForMysqlReplicas } from './compatibility/table-checks.ts';
+import {
+  addedColumns,
+  checkAlgorithm,
+  newForeignKeys,
+  validateForMysqlReplicas,
+} from './compatibility/table-checks.ts';
 import { changeSchema, checkNotReadOnly, type DdlContext, qualify, type TableChange } from './ddl-context.ts';
-import { checkExistingRows } from './existing-rows.ts';
+import { checkCopiedRows, checkExistingRows } from './existing-rows.ts';
 import { warnOfDuplicateIndexes, withSpatialEntries } from './index-definition.ts';
 import { prepareOnlineChange } from './online-change.ts';
 import { carryOverIdCounters, shadowTable } from './online-copy.ts';
@@ -208,7 +214,8 @@ async function applyTableChange(
   const online = mustCopy ? undefined : await prepareOnlineChange(context, change);
   if (job !== undefined && online !== undefined) {
     const rows = await new OnlineJob({ ...context, job }, database, before, online).run();
-    return online.work.kind === 'copy' && isCopyInMysql(before, after) ? rows : 0;
+    const isValidated = checksForeignKeys(context.statement) && newForeignKeys(after, before).length > 0;
+    return (online.work.kind === 'copy' ? isCopyInMysql(before, after) : isValidated) ? rows : 0;
   }
   if (!mustCopy && (await mayDropOnline(context, change))) {
     await dropIndexes(context, change);
@@ -342,9 +349,7 @@ async function alterByCopy(
       ? copyTable(context, { from: before, to: after, map, rows: numbering.column && implicitPrimaryKey(before) })
       : copyRowsInKeyOrder(context, { from: before, to: after, map }, keys));
     if (numbering.hasGenerated) log('numbered');
-
-    // The mapping has evaluated the checks, so only new foreign keys remain.
-    await checkExistingRows(context, { database, before: { ...after, foreignKeys: before.foreignKeys }, after });
+    await checkCopiedRows(context, { database, before, after });
     await changeSchema(context, async (schema) => {
       requireUnchanged(schema, before);
       replaceTable(context, schema, { database, before, after });

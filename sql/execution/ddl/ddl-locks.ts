@@ -16,7 +16,7 @@ import { triggerTable } from './program-statements.ts';
 function tableNamesToLock(statement: SchemaChange): readonly TableName[] {
   switch (statement.kind) {
     case 'alter-table':
-      // The parent of a new foreign key must not change while the child's rows are validated. The other table of
+      // The parent of a new foreign key must not change while the key is added. The other table of
       // EXCHANGE PARTITION is locked too.
       return [statement.table, ...statement.actions.flatMap(tablesReferencedBy)];
     case 'truncate-table':
@@ -36,6 +36,8 @@ function tableNamesToLock(statement: SchemaChange): readonly TableName[] {
 
 function tablesReferencedBy(action: AlterTableAction): readonly TableName[] {
   if (action.kind === 'exchange-partition') return [action.table];
+  if ('column' in action && 'options' in action.column)
+    return action.column.options.flatMap((option) => (option.kind === 'references' ? option.references.table : []));
   if (action.kind !== 'add-constraint' || action.constraint.kind !== 'foreign-key') return [];
   return [action.constraint.references.table];
 }

@@ -2,6 +2,7 @@
 
 import { type Key, type KeyRange, LruCache, prefixRange } from '../../../base/index.ts';
 import {
+  type ColumnInfo,
   type Datum,
   encodeHandleValues,
   encodeIntHandle,
@@ -17,8 +18,8 @@ import { tableRules } from '../../schema/table/table-rules.ts';
 import { isEmptyRange } from '../../schema/table/table-scan.ts';
 import { checksForeignKeys } from '../../schema/table/write-session.ts';
 import { unverifiedChecks } from './column-dependents.ts';
-import { newForeignKeys } from './compatibility/table-checks.ts';
-import type { DdlContext, TableChange } from './ddl-context.ts';
+import { addedColumns, newForeignKeys } from './compatibility/table-checks.ts';
+import { type DdlContext, findNamed, type TableChange } from './ddl-context.ts';
 import { findIndex } from './reference-check.ts';
 import { scanRows } from './scan-rows.ts';
 
@@ -27,10 +28,14 @@ const MAX_CACHED_PARENT_KEYS = 10_000;
 
 /**
  * Validates the constraints that `before` did not have, and returns the number of rows read. Throws 3819 for a row that
- * violates a CHECK and 1452 for one without a parent. The caller must block writers, and `after` must describe the rows
- * as stored.
+ * violates a CHECK and 1452 for one without a parent. Writers must be blocked or enforce the constraints, and `after`
+ * must describe the rows as stored.
  */
-export async function checkExistingRows(context: DdlContext, change: TableChange): Promise<number> {
+export async function checkExistingRows(
+  context: DdlContext,
+  change: TableChange,
+  report?: (rowCount: number) => Promise<void>,
+): Promise<number> {
   const { before, after: table } = change;
   const keys = checksForeignKeys(context.statement) ? newForeignKeys(table, before) : [];
   const tests = [
@@ -42,8 +47,22 @@ export async function checkExistingRows(context: DdlContext, change: TableChange
   await scanRows(context, table, table.columns, async (rows, reader) => {
     count += rows.length;
     for (const row of rows) for (const test of tests) await test(row, reader);
+    await report?.(count);
   });
   return count;
+}
+
+/** Validates the new foreign keys of the copy `after`. Its checks were evaluated when the rows were copied. */
+export async function checkCopiedRows(context: DdlContext, { database, before, after }: TableChange): Promise<void> {
+  const nullColumns = addedColumns(before, after).filter(isNullInExistingRows);
+  const satisfied = after.foreignKeys.filter(({ columns }) => columns.some((name) => findNamed(nullColumns, name)));
+  const foreignKeys = [...before.foreignKeys, ...satisfied];
+  await checkExistingRows(context, { database, before: { ...after, foreignKeys }, after });
+}
+
+function isNullInExistingRows({ type, generated, autoIncrement, default: given }: ColumnInfo): boolean {
+  const hasNoValue = given.kind === 'none' || (given.kind === 'value' && given.value === null);
+  return type.nullable && hasNoValue && generated === undefined && !autoIncrement;
 }
 
 type RowValidator = (row: readonly Datum[], reader: Reader) => Promise<void> | undefined;

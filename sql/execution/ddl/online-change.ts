@@ -5,12 +5,15 @@
 
 import { lacksSpatialEntries } from '../../../engine/index.ts';
 import type { JobWork } from '../../schema/catalog/ddl-job.ts';
+import { checksForeignKeys } from '../../schema/table/write-session.ts';
 import { AutoIncrementAssigner } from './auto-increment.ts';
 import { newForeignKeys } from './compatibility/table-checks.ts';
 import type { DdlContext, TableChange } from './ddl-context.ts';
 import { prepareOnlineCopy, tableCopyPlan } from './online-copy.ts';
+import { addForeignKeyChange, changesKeysOnly } from './online-foreign-key.ts';
 import { addedIndexes, addIndexChange, changesIndexesOnly, MIN_ROWS_FOR_ONLINE_DDL } from './online-index.ts';
 import type { OnlineChange } from './online-job.ts';
+import { checkReferences } from './reference-check.ts';
 import { hasFewerRowsThan } from './scan-rows.ts';
 import { needsTableCopy } from './stored-form.ts';
 
@@ -31,22 +34,27 @@ export async function prepareOnlineChange(context: DdlContext, change: TableChan
     (!(await hasFewerRowsThan(context, before, MIN_ROWS_FOR_ONLINE_DDL)) &&
       (await catalog.features.isActive(kind === 'index' ? 'online-indexes' : 'online-copies')));
   if (!isWorthIt) return undefined;
-  return kind === 'index'
-    ? addIndexChange(context, change)
-    : prepareOnlineCopy(context, tableCopyPlan(context, change));
+  const isReferring = newForeignKeys(after, before).length > 0;
+  // An invalid definition is refused before any rows are read.
+  if (isReferring && underWay === undefined)
+    await catalog.changeSchema((schema) => checkReferences(context, schema, change.database, after, before));
+  if (kind === 'copy') return prepareOnlineCopy(context, tableCopyPlan(context, change));
+  return isReferring ? addForeignKeyChange({ ...context, job }, change) : addIndexChange(context, change);
 }
 
 function onlineChangeKind(context: DdlContext, { before, after }: TableChange): JobWork['kind'] | undefined {
   const addsIndexes = addedIndexes(before, after).length > 0;
-  if (changesIndexesOnly(before, after)) {
+  const isReferring = newForeignKeys(after, before).length > 0;
+  if (isReferring && !context.features.has('online-foreign-keys')) return undefined;
+  if (isReferring ? changesKeysOnly(before, after) : changesIndexesOnly(before, after)) {
     // Other gateways keep reading a dropped index until they load the new schema, so it cannot be dropped in the same
     // step. An index without entries is never read.
     const dropsIndexes = !addedIndexes(after, before).every(lacksSpatialEntries);
-    return addsIndexes && !(context.catalog.isShared && dropsIndexes) ? 'index' : undefined;
+    if (context.catalog.isShared && dropsIndexes) return isReferring && addsIndexes ? 'copy' : undefined;
+    return addsIndexes || (isReferring && checksForeignKeys(context.statement)) ? 'index' : undefined;
   }
   if (!needsTableCopy(before, after) && !addsIndexes) return undefined;
-  // Validating a new foreign key and assigning AUTO_INCREMENT values need all rows at once.
-  const isReferring = newForeignKeys(after, before).length > 0;
+  // Assigning AUTO_INCREMENT values needs all rows at once.
   const { column } = new AutoIncrementAssigner(context, before, after);
-  return isReferring || column !== undefined ? undefined : 'copy';
+  return column === undefined ? 'copy' : undefined;
 }

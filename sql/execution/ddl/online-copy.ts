@@ -9,6 +9,7 @@ import { encodeCounter } from '../../schema/catalog/id-allocator.ts';
 import { autoIncrementKey, rowIdKey } from '../../schema/catalog/meta-keys.ts';
 import { withNewPhysicalIds } from '../../schema/partition/new-ranges.ts';
 import type { DdlContext, TableChange } from './ddl-context.ts';
+import { checkCopiedRows } from './existing-rows.ts';
 import { newJobWork, type OnlineChange } from './online-job.ts';
 import { replaceTable } from './reference-check.ts';
 import { rowMapping } from './row-mapping.ts';
@@ -39,6 +40,7 @@ export function tableCopyPlan(context: DdlContext, { database, before, after: dr
     replace: (schema, current, after) => replaceTable(context, schema, { database, before: current, after }),
     shadow: (nextId) => shadowTable(before, draft, nextId),
     mapping: (after, evaluation) => rowMapping(context, before, after, evaluation).map,
+    beforeSwap: (after) => checkCopiedRows(context, { database, before, after }),
   };
 }
 

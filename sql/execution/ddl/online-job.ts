@@ -31,9 +31,20 @@ export interface OnlineChange {
   /** Returns the table definition for `state`, without the job id. */
   during(state: SchemaState): TableInfo;
   /** Backfills the data and returns the number of rows processed. It calls `report` periodically. */
-  fill(report: (progress: { readonly rowCount: number; readonly work: JobWork }) => Promise<void>): Promise<number>;
+  fill(
+    report: (progress: { readonly rowCount: number; readonly work: JobWork }) => Promise<void>,
+    steps: JobSteps,
+  ): Promise<number>;
   /** Commits the final schema change through `change`, which also finishes the job. */
   publish(change: (edit: (schema: SchemaEdit) => void | Promise<void>) => Promise<void>): Promise<void>;
+}
+
+/** The means for a change that needs further states after its backfill. */
+export interface JobSteps {
+  /** Commits another intermediate definition of the table. */
+  define(definition: (schema: SchemaEdit) => TableInfo): Promise<void>;
+  /** Resolves when no transaction can commit a write to the tables that it made under an older schema. */
+  waitForOldWriters(tableIds: readonly TableId[]): Promise<void>;
 }
 
 export interface OnlineContext extends DdlContext {
@@ -95,8 +106,13 @@ export class OnlineJob {
   }
 
   async #enterSchemaState(state: SchemaState): Promise<void> {
+    this.#context.job.setProgress({ schemaState: state });
+    await this.#define(() => this.#change.during(state));
+    await this.#waitForSchemaSync();
+  }
+
+  async #define(definition: (schema: SchemaEdit) => TableInfo): Promise<void> {
     const { job } = this.#context;
-    job.setProgress({ schemaState: state });
     await this.#catalog.changeSchema(async (schema) => {
       const current = schema.table(this.#database, this.#originalTable.name);
       if (current === undefined) throw sqlErrors.noSuchTable(this.#database, this.#originalTable.name);
@@ -105,29 +121,47 @@ export class OnlineJob {
         await this.#catalog.checkTableUnlocked(schema, current.id, this.#context.statement.ownLocks?.name);
       }
       const info = schema.databases().get(this.#database)?.info;
-      if (info !== undefined) schema.putTable(info, { ...this.#change.during(state), job: job.ensureJobId(schema) });
+      if (info !== undefined) schema.putTable(info, { ...definition(schema), job: job.ensureJobId(schema) });
     }, job);
-    await this.#waitForSchemaSync();
   }
 
-  #waitForSchemaSync(): Promise<void> {
+  async #waitForOldWriters(tableIds: readonly TableId[]): Promise<void> {
+    const { metadataLocks } = this.#catalog;
+    const own = this.#context.statement.ownLocks?.name;
+    for (const tableId of new Set(tableIds)) {
+      await this.#waitForSchemaSync(tableId);
+      // The transactions of a session under LOCK TABLES take no metadata locks of their own.
+      const held = metadataLocks.tableLocksOn([tableId], own);
+      await this.#waitFor(tableId, async (keepWaiting) => {
+        while (metadataLocks.tableLocksOn([tableId], own).some((name) => held.includes(name)))
+          await this.#catalog.waitForJobEnd(NO_JOB, keepWaiting);
+      });
+    }
+  }
+
+  #waitForSchemaSync(tableId = this.#originalTable.id): Promise<void> {
+    return this.#waitFor(tableId, (keepWaiting) => this.#catalog.untilOldWritersEnd(tableId, keepWaiting));
+  }
+
+  #waitFor(tableId: TableId, wait: (keepWaiting: () => Promise<void> | undefined) => Promise<void>): Promise<void> {
     const { statement } = this.#context;
     const startMs = this.#nowMs();
     this.#lastProgressReportMs = startMs;
     const timeoutMs = lockTimeoutMs(statement);
-    const ended = this.#catalog.untilOldWritersEnd(this.#originalTable.id, () => {
+    const ended = wait(() => {
       statement.evaluation.checkInterrupted();
       if (this.#nowMs() - startMs > timeoutMs) throw sqlErrors.lockWaitTimeout();
       return this.#reportIfDue({});
     });
-    return statement.usage.trackLockWait([{ tableId: this.#originalTable.id, type: 'EXCLUSIVE' }], ended);
+    return statement.usage.trackLockWait([{ tableId, type: 'EXCLUSIVE' }], ended);
   }
 
   async #backfill(earlierRows: number): Promise<number> {
     await this.#context.job.persistProgress(this.#catalog.storage, { schemaState: 'write-reorganization' });
     this.#lastProgressReportMs = this.#nowMs();
-    const rows = await this.#change.fill(async ({ work, rowCount }) =>
-      this.#reportIfDue({ work, rowCount: earlierRows + rowCount }),
+    const rows = await this.#change.fill(
+      async ({ work, rowCount }) => this.#reportIfDue({ work, rowCount: earlierRows + rowCount }),
+      { define: (definition) => this.#define(definition), waitForOldWriters: (ids) => this.#waitForOldWriters(ids) },
     );
     return earlierRows + rows;
   }

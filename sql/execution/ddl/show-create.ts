@@ -11,6 +11,7 @@ import {
   type IndexInfo,
   isGlobalIndex,
   isVectorIndex,
+  publicForeignKeys,
   type TableInfo,
   type ViewInfo,
   valueFormatterOf,
@@ -92,7 +93,7 @@ export function showCreateTable(
   const lines = [
     ...table.columns.filter(isShown).map((column) => columnLine(table, column, dialect)),
     ...table.indexes.filter(({ state }) => state === 'public').map((index) => shownIndexLine(table, index, dialect)),
-    ...sortedByName(table.foreignKeys).map((key) => foreignKeyLine(database, key)),
+    ...sortedByName(publicForeignKeys(table)).map((key) => foreignKeyLine(database, key)),
     ...sortedByName(table.checks).map(
       (check) =>
         `CONSTRAINT ${quoteIdentifier(check.name)} CHECK (${check.text})${check.enforced ? '' : ' /*!80016 NOT ENFORCED */'}`,
