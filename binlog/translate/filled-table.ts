@@ -4,13 +4,15 @@
  * exists.
  *
  * The rows are read from a snapshot at the commit timestamp of the schema change, and appear in the binlog as the
- * inserts of one transaction.
+ * inserts of one transaction. The rows of an ALTER TABLE whose values a replica cannot compute are read in the same way,
+ * and usually appear as updates.
  */
 
 import type { KvPair, Task, Ts } from '../../base/index.ts';
-import { recordRanges } from '../../engine/index.ts';
-import type { DdlJob } from '../../sql/index.ts';
+import { implicitDefault, recordRanges } from '../../engine/index.ts';
+import type { BinlogRewrite, DdlJob } from '../../sql/index.ts';
 import { ChangesCollectedError, type Storage } from '../../tikv-lite/index.ts';
+import { isReplicated } from '../format/table-format.ts';
 import type { SchemaRecordChange, TrackedSchema, TrackedTable } from './followed-schema.ts';
 import type { StoredChange, TransactionEvents } from './transaction-events.ts';
 
@@ -69,11 +71,33 @@ export async function* readSnapshotRows(
   }
 }
 
-export async function writeRows(events: TransactionEvents, table: TrackedTable, source: RowSource): Promise<void> {
+export async function writeRows(
+  events: TransactionEvents,
+  table: TrackedTable,
+  source: RowSource,
+  updates?: BinlogRewrite['updates'],
+): Promise<void> {
+  const changeOf = updates === undefined ? insertionOf : updaterOf(table, updates);
   for await (const page of readSnapshotRows(table, source)) {
-    for (const row of page) events.addRowChange(BULK_LOAD_WRITE_ORDER, table, insertionOf(row));
+    for (const row of page) events.addRowChange(BULK_LOAD_WRITE_ORDER, table, changeOf(row));
     await (events.whenWritten() ?? source.task.yieldIfDue());
   }
+}
+
+/** A replica finds the row by its key. Where its old value is unknown, the before image has the new one. */
+function updaterOf(
+  { info, rows }: TrackedTable,
+  { nullColumns, zeroColumns }: NonNullable<BinlogRewrite['updates']>,
+): (row: KvPair) => StoredChange {
+  const blanks = info.columns.filter(isReplicated).flatMap(({ id, type }, position) => {
+    if (nullColumns.includes(id)) return { position, blank: null };
+    return zeroColumns.includes(id) ? { position, blank: implicitDefault(type) } : [];
+  });
+  return ({ key, value }) => {
+    const beforeValues = rows.read(key, value);
+    for (const { position, blank } of blanks) beforeValues[position] = blank;
+    return { beforeKey: key, before: value, beforeValues, afterKey: key, after: value };
+  };
 }
 
 export function insertionOf({ key, value }: KvPair): StoredChange {

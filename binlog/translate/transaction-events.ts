@@ -8,6 +8,7 @@
  */
 
 import type { Key, TemporaryFiles, Ts } from '../../base/index.ts';
+import type { Datum } from '../../engine/index.ts';
 import { statementNumberOf } from '../../tikv-lite/index.ts';
 import { EventBuffer } from '../format/event-buffer.ts';
 import { EVENT_FLAG, HEADER_BYTES, ROWS_FLAG, ROWS_FLAGS_OFFSET, TABLE_MAP_FLAG } from '../format/event-types.ts';
@@ -66,6 +67,8 @@ export interface StoredChange {
   readonly after: Uint8Array | undefined;
   /** A foreign key action made the change. */
   readonly isCascaded?: boolean;
+  /** Replaces `before` in a full image, for a row that was never stored in this form. */
+  readonly beforeValues?: readonly Datum[];
 }
 
 interface OpenStatement {
@@ -232,7 +235,8 @@ export class TransactionEvents {
       event = this.#openEvent(table, kind, table.allColumns, change);
     const out = this.#out;
     const at = out.length;
-    if (before !== undefined) table.rows.write(out, beforeKey, before);
+    if (change.beforeValues !== undefined) writeImage(out, table.format, table.allColumns.before, change.beforeValues);
+    else if (before !== undefined) table.rows.write(out, beforeKey, before);
     if (after !== undefined) table.rows.write(out, afterKey, after);
     if (at > event.firstRowAt) this.#handleSubsequentRow(event, at, change);
   }

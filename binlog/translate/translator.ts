@@ -160,7 +160,7 @@ export class Translator {
         ? undefined
         : (reading.reloggedTable() ?? findBulkLoadedTable(definitions, this.#context.schema, reading.publishedDdlJob));
       if (filled !== undefined && reading.logBulkLoadDdl() && reading.includesTable(filled)) {
-        const written = writeRows(reading.events, filled, source);
+        const written = writeRows(reading.events, filled, source, reading.loggedUpdates);
         return written.then(() => ({ entries: reading.finish(), isLogged: true, settings, rotates, start }));
       }
     }
@@ -201,6 +201,8 @@ class TranslationState {
   /** The current statement on non-transactional tables, which MySQL logs as a transaction of its own. */
   #nonTransactionalStatement: { readonly statement: number; readonly events: TransactionEvents } | undefined;
   readonly #finishedEntries: LogEntry[] = [];
+  /** The statements of a schema change that follow its rows. */
+  readonly #closingEntries: LogEntry[] = [];
   /** The entries of the batched transactions that have ended. */
   readonly #finishedBatchEntries: LogEntry[] = [];
   #settings: { readonly order: number; readonly note: MetadataRecord<'statement'> } | undefined;
@@ -467,7 +469,7 @@ class TranslationState {
     this.#finishNonTransactional();
     const entry = this.#mainLogEntry();
     const end = entry && this.#xaCompletionEntry();
-    const entries = [...this.#finishedEntries, entry].filter((each) => each !== undefined);
+    const entries = [...this.#finishedEntries, entry, ...this.#closingEntries].filter((each) => each !== undefined);
     // The GTID that the client chose can be used for only one binlog transaction.
     const keepsGtid = (i: number): boolean => this.#eventFormat < MIN_FORMAT_FOR_REPLICAS || i === entries.length - 1;
     return [...entries.map((each, i) => (keepsGtid(i) ? each : { ...each, gtid: undefined })), ...(end ? [end] : [])];
@@ -563,22 +565,27 @@ class TranslationState {
     return id !== undefined && this.logBulkLoadDdl() ? this.#context.schema.table(id) : undefined;
   }
 
+  get loggedUpdates(): BinlogRewrite['updates'] {
+    return this.#rewrittenDdlOf(this.publishedDdlJob)?.updates;
+  }
+
   /** Adds the job's normalized statements, each as a separate transaction. */
   #addStatements(
     job: DdlJob,
-    { statements, hasRows, usesClock, skipsForeignKeys, sqlMode, invoker }: BinlogRewrite,
+    { statements, hasRows, updates, usesClock, skipsForeignKeys, sqlMode, invoker }: BinlogRewrite,
   ): void {
     const session = {
       ...job.session,
       ...(sqlMode === undefined ? {} : { sql_mode: sqlMode }),
-      // Rows of other tables may refer to the table while it is empty.
+      // Rows of other tables may refer to the table while it lacks its final rows.
       ...(hasRows === true ? { foreign_key_checks: 0 } : {}),
       ...(skipsForeignKeys === true && this.#eventFormat >= MIN_FORMAT_FOR_TIME_ZONES ? { foreign_key_checks: 0 } : {}),
     };
-    for (const text of statements) {
+    for (const [i, text] of [...statements, ...(updates?.closing ?? [])].entries()) {
       const record = { ...job, query: text, session };
       const formed = this.#schemaChangeEvent(record, { usesClock, invoker });
-      if (formed !== undefined) this.#finishedEntries.push(this.#statementEntry(formed, record));
+      const entries = i < statements.length ? this.#finishedEntries : this.#closingEntries;
+      if (formed !== undefined) entries.push(this.#statementEntry(formed, record));
     }
     if (hasRows === true) this.events.setStatementSettings(BULK_LOAD_WRITE_ORDER, { skipsForeignKeys: true });
   }

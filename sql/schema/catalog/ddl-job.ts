@@ -29,12 +29,22 @@ export interface JobWork {
   readonly hasPaddedBounds?: boolean | undefined;
 }
 
+/** Describes the updates that give a replica's rows their values after an ALTER TABLE. */
+export interface LoggedUpdates {
+  /** The ids of the columns that are NULL before the updates, and of those that have their type's implicit default. */
+  readonly nullColumns: readonly number[];
+  readonly zeroColumns: readonly number[];
+  /** The statements that follow the updates. */
+  readonly closing: readonly string[];
+}
+
 /** What the binlog contains instead of a statement that a MySQL replica could not run as written. */
 export interface BinlogRewrite {
   /** Empty if the statement has no effect on a replica. */
   readonly statements: readonly string[];
-  /** The statements leave the table empty, and all of its rows follow as row events. */
+  /** All rows of the table follow as row events. Without `updates`, they are inserts into an empty table. */
   readonly hasRows?: boolean | undefined;
+  readonly updates?: LoggedUpdates | undefined;
   /** The result depends on the session's time zone and on the statement's exact time. */
   readonly usesClock?: boolean | undefined;
   /** MySQL copies TIMESTAMP values or defaults. In UTC, which has no repeated hour, it keeps them all. */

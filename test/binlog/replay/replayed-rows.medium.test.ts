@@ -47,6 +47,47 @@ for (const [name, script] of Object.entries(CASCADES)) {
   });
 }
 
+test('binlog replay reproduces the values that an ALTER TABLE gives to existing rows', async (t) => {
+  await replayed(
+    t,
+    `CREATE TABLE t (id INT PRIMARY KEY, d DOUBLE, at TIME, n INT, UNIQUE (n));
+    CREATE TABLE k (name CHAR(1) NOT NULL UNIQUE);
+    INSERT INTO t VALUES (1, 1e20, '00:00:10', 1), (2, NULL, NULL, 2);
+    INSERT INTO k VALUES ('b'), ('a');
+    ALTER TABLE t ADD u CHAR(36) NOT NULL DEFAULT (UUID()) UNIQUE FIRST, ADD s DATETIME(6) NOT NULL DEFAULT (SYSDATE(6));
+    ALTER TABLE t MODIFY d CHAR(30), ADD j JSON NOT NULL DEFAULT (JSON_ARRAY(RAND())), RENAME TO renamed;
+    ALTER TABLE k ADD r DOUBLE NOT NULL DEFAULT (RAND()), ADD e ENUM('x', 'y') NOT NULL DEFAULT (IF(RAND() < 2, 'y', 'x'))`,
+  );
+});
+
+for (const hasOrphan of [false, true]) {
+  test(`binlog replay reproduces writes during an ADD FOREIGN KEY that ${hasOrphan ? 'fails' : 'succeeds'}`, async (t) => {
+    const [source, replica] = [await openLoggedServer(), await openReplica()];
+    t.after(() => Promise.all([source.close(), replica.close()]));
+    const { sql, catalog } = source;
+    const [holder, changer] = [source.session(2), source.session(3)];
+    await source.log(['CREATE DATABASE d', 'USE d', 'CREATE TABLE p (id INT PRIMARY KEY)', 'CREATE TABLE c (p INT)']);
+    await sql.query('INSERT INTO p VALUES (0), (1), (2)');
+    await sql.query(`INSERT INTO c VALUES ${Array.from({ length: 1100 }, (_, i) => `(${i % 3})`)}`);
+    if (hasOrphan) await sql.query('INSERT INTO c VALUES (9)');
+    for (const statement of ['BEGIN', 'INSERT INTO d.p VALUES (3)']) await holder.query(statement);
+    const enforced = new Promise<void>((resolve) => {
+      catalog.listeners.add(() => catalog.snapshot().table('d', 'c')?.foreignKeys.length === 1 && resolve());
+    });
+    const added = changer.query('ALTER TABLE d.c ADD FOREIGN KEY (p) REFERENCES d.p (id) ON DELETE CASCADE');
+    await enforced;
+    await sql.query('DELETE FROM p WHERE id = 1');
+    // This transaction cascades under the pending key, and commits after the statement has ended.
+    for (const statement of ['BEGIN', 'DELETE FROM p WHERE id = 2']) await sql.query(statement);
+    await holder.query('COMMIT');
+    await (hasOrphan ? assert.rejects(added, { errno: 1452 }) : added);
+    await sql.query('COMMIT');
+    for (const statement of printLog(await source.file())) await replica.query(statement);
+    assert.deepEqual(await tablesOf(replica), await tablesOf(sql));
+    assert.equal((await replica.query('SELECT * FROM d.c WHERE p IN (1, 2)')).rows.length, 0);
+  });
+}
+
 test('each statement of a transaction is replayed in its own time zone', async (t) => {
   const replica = await replayed(
     t,

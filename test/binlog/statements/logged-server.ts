@@ -27,6 +27,7 @@ export interface LoggedServerOptions {
   readonly hasOrderRecords?: boolean;
   /** The memory limit for transactions that wait to be written. */
   readonly memoryBytes?: number;
+  readonly featureVersion?: number;
 }
 
 function withoutOrder(feed: ChangeFeed): ChangeFeed {
@@ -42,7 +43,11 @@ function withoutOrder(feed: ChangeFeed): ChangeFeed {
   };
 }
 
-export async function openLoggedServer({ hasOrderRecords = false, memoryBytes = 1 << 26 }: LoggedServerOptions = {}) {
+export async function openLoggedServer({
+  hasOrderRecords = false,
+  memoryBytes = 1 << 26,
+  ...more
+}: LoggedServerOptions = {}) {
   const directory = await mkdtemp(join(tmpdir(), 'shoal-logged-'));
   const store = await openMemoryStore({ recordsOrder: hasOrderRecords });
   const { storage } = store;
@@ -79,6 +84,7 @@ export async function openLoggedServer({ hasOrderRecords = false, memoryBytes = 
     systemTimeZone: 'UTC',
     variables: {},
     binlog,
+    ...more,
     openDecoder: () => new SessionDecoder(),
     openSourceDecoder: () => new SourceDecoder(),
   });
@@ -86,6 +92,8 @@ export async function openLoggedServer({ hasOrderRecords = false, memoryBytes = 
   return {
     sql,
     catalog: layer.catalog,
+    /** Opens another session, which the caller need not close. */
+    session: (connectionId: number) => SqlHarness.over(layer, connectionId),
     forget: () => store.forget(),
     binlog,
     openNode,

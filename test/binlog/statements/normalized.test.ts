@@ -5,6 +5,7 @@
 
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
+import { FEATURES } from '../../../base/feature-versions.ts';
 import { EVENT, readQuery } from '../../../binlog/index.ts';
 import { OPTION } from '../../../binlog/translate/status-variables.ts';
 import {
@@ -26,11 +27,17 @@ before(async () => {
 });
 after(() => server.close());
 
-/** Returns the texts of the statement's events, with 'rows' for an event that inserts rows. */
+/** Returns the texts of the statement's events, with 'rows' for inserted and 'updates' for updated rows. */
 async function logOf(sql: string): Promise<readonly string[]> {
   const events = await server.log([], async () => void (await server.sql.query(sql)));
   return events.flatMap(({ type, body, flags }) =>
-    type === EVENT.query ? [readQuery(body, flags).text] : type === EVENT.writeRows ? ['rows'] : [],
+    type === EVENT.query
+      ? [readQuery(body, flags).text]
+      : type === EVENT.writeRows
+        ? ['rows']
+        : type === EVENT.updateRows
+          ? ['updates']
+          : [],
   );
 }
 
@@ -124,12 +131,57 @@ test('REVOKE SET_USER_ID is logged with the privileges that replace it in MySQL 
 
 test('adding a column with a nondeterministic default logs the values as row events', async () => {
   assert.deepEqual(await logOf('ALTER TABLE t ADD u CHAR(36) DEFAULT (UUID())'), [
-    'TRUNCATE TABLE `d`.`t`',
     'ALTER TABLE t ADD u CHAR(36)',
     'ALTER TABLE `d`.`t` ALTER COLUMN `u` SET DEFAULT (uuid())',
     'BEGIN',
-    'rows',
+    'updates',
   ]);
+});
+
+test('a unique column with a nondeterministic default becomes NOT NULL after its values are logged', async () => {
+  assert.deepEqual(await logOf('ALTER TABLE t ADD w CHAR(36) NOT NULL DEFAULT (UUID()) UNIQUE'), [
+    'ALTER TABLE t ADD w CHAR(36) UNIQUE',
+    'ALTER TABLE `d`.`t` ALTER COLUMN `w` SET DEFAULT (uuid())',
+    'BEGIN',
+    'updates',
+    'ALTER TABLE `d`.`t` MODIFY `w` char(36) NOT NULL DEFAULT (uuid())',
+  ]);
+});
+
+test('a table is emptied and filled again only if updates cannot correct its rows', async () => {
+  const uuid = 'ADD u CHAR(36) DEFAULT (UUID())';
+  for (const [key, action, isEmptied] of [
+    ['UNIQUE (id)', uuid, false],
+    ['PRIMARY KEY (id)', 'MODIFY v CHAR(30)', false],
+    ['PRIMARY KEY (id)', 'ADD n INT AUTO_INCREMENT, ADD KEY (n)', false],
+    ['KEY (id)', uuid, true],
+    ['UNIQUE (v)', uuid, true],
+    ['KEY (id)', `${uuid} PRIMARY KEY`, true],
+    ['PRIMARY KEY (v)', 'MODIFY v CHAR(30)', true],
+    ['PRIMARY KEY (id), UNIQUE (v)', 'MODIFY v CHAR(30)', true],
+    ['PRIMARY KEY (id)', 'MODIFY v JSON', true],
+    ['PRIMARY KEY (id)', `${uuid}, ADD CHECK (u IS NOT NULL)`, true],
+    ['PRIMARY KEY (id)', `${uuid}, ADD g INT AS (LENGTH(u)) NOT NULL`, true],
+  ] as const) {
+    await server.log(['DROP TABLE k', `CREATE TABLE k (id INT NOT NULL, v DOUBLE, ${key})`, 'INSERT k VALUES (1, 2)']);
+    const log = await logOf(`ALTER TABLE k ${action}`);
+    const expected = isEmptied ? ['TRUNCATE TABLE `d`.`k`', 'rows'] : [`ALTER TABLE k`, 'updates'];
+    assert.deepEqual([log[0]?.slice(0, expected[0]?.length), log.at(-1)], expected, `${key}: ${action}`);
+  }
+});
+
+test('a foreign key that was validated online is logged with foreign key checks off', async () => {
+  await server.log(['CREATE TABLE large (p INT)', `INSERT INTO large VALUES ${Array(1000).fill('(1)')}`]);
+  const lines = eventLines(await server.log(['ALTER TABLE large ADD FOREIGN KEY (p) REFERENCES t (id)']));
+  assert.match(lines.join(), new RegExp(`options=${OPTION.noForeignKeyChecks}`));
+  await server.log(['DROP TABLE large']);
+});
+
+test('a table is emptied and filled again until every node can log updates', async (t) => {
+  const old = await openLoggedServer({ featureVersion: FEATURES['logged-row-updates'] - 1 });
+  t.after(() => old.close());
+  await old.log(['CREATE DATABASE d', 'CREATE TABLE d.t (id INT PRIMARY KEY) SELECT 1 id']);
+  assert.match(eventLines(await old.log(['ALTER TABLE d.t ADD r DOUBLE DEFAULT (RAND())'])).join(), /TRUNCATE/);
 });
 
 test('the binlog keeps its old event format until every node supports the new one', async () => {

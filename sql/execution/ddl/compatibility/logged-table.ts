@@ -7,6 +7,7 @@ import type { TableInfo } from '../../../../engine/index.ts';
 import type * as ddl from '../../../../parser/index.ts';
 import { DdlTextEditor, nodesOfKind, quoteIdentifier, quoteQualified } from '../../../../parser/index.ts';
 import { bindRowExpression } from '../../../planning/binder/table-expression.ts';
+import type { LoggedUpdates } from '../../../schema/catalog/ddl-job.ts';
 import type { JobRecorder } from '../../../schema/catalog/job-recorder.ts';
 import { valueText } from '../../../schema/partition/partition-value.ts';
 import type { WrittenTable } from '../../../schema/table/row-changer.ts';
@@ -34,15 +35,11 @@ import {
   type IndexChanges,
   rewriteIndexActions,
 } from './logged-global-indexes.ts';
+import { planRowUpdates, type UpdatePlan } from './logged-updates.ts';
 import { createdVectorIndex, editVectorIndexes } from './logged-vector-indexes.ts';
 import { editVectorColumns } from './logged-vectors.ts';
 import { hasTimestamps, mustRecomputeLeniently, mysqlCopiesRows } from './mysql-copies.ts';
-import {
-  dependsOnClock,
-  hasUnsafeDefault,
-  mysqlMayRejectZeroDates,
-  replicaComputesOtherValues,
-} from './row-differences.ts';
+import { dependsOnClock, differingColumns, hasUnsafeDefault, mysqlMayRejectZeroDates } from './row-differences.ts';
 
 /** Actions that mean nothing to MySQL, or that it refuses where Shoal ignores them. */
 const UNLOGGED_ACTIONS: ReadonlySet<ddl.AlterTableAction['kind']> = new Set([
@@ -274,6 +271,11 @@ export function logAlteredTable(context: DdlContext, change: AlteredTable): void
   editor.omit('lock');
   const isInstant = node.kind === 'alter-table' && node.algorithm === 'instant' && mayBeInstant(node, before, after);
   if (!isInstant && context.copiesAsMysql !== true) editor.omit('algorithm');
+  const differing = rows === 'none' ? [] : differingColumns(context, before, after);
+  if (rows === 'numbered') differing.push(...after.columns.filter(({ autoIncrement }) => autoIncrement));
+  const hasRows = differing.length > 0;
+  const plan = hasRows ? planRowUpdates(context, { database, before, after }, differing) : undefined;
+  const target = quoteQualified(change.target.database, change.target.name);
   const following: string[] = [];
   if (node.kind === 'alter-table') {
     const logged = { ...node, actions: actions.filter((action, i) => !isUnlogged(action, i)) };
@@ -283,15 +285,21 @@ export function logAlteredTable(context: DdlContext, change: AlteredTable): void
     inlinePartitionBounds(context, editor, logged);
     if (before.columns[0]?.id === after.columns[0]?.id) keepGeneratedKeyFirst(editor, logged, before);
     const deferred = [...editActions(editor, logged, { ...change, after }), ...demotedKeyColumnActions(change)];
-    const target = quoteQualified(change.target.database, change.target.name);
+    if (plan !== undefined) omitNotNull(editor, logged, plan);
     following.push(...deferred.map((text) => `ALTER TABLE ${target} ${text}`));
   }
-  const hasRows = rows === 'numbered' || (rows !== 'none' && replicaComputesOtherValues(context, before, after));
   const usesClock = rows !== 'none' && dependsOnClock(before, after);
   const text = createdVectorIndex(node, name, after) ?? rewrittenAlterSql(editor, job.query, change);
-  const statements = [...(hasRows ? [`TRUNCATE TABLE ${name}`] : []), text, ...following, ...extensions];
+  const statements = [
+    ...(hasRows && plan === undefined ? [`TRUNCATE TABLE ${name}`] : []),
+    text,
+    ...following,
+    ...extensions,
+  ];
   const mayHaveZeros = rows !== 'none' && rows !== 'without-zero-dates';
   const unwantedModes = [
+    // The values that the updates replace may be invalid.
+    ...(plan === undefined ? [] : [ZERO_DATE_MODES, STRICT_MODES]),
     ...(mysqlMayRejectZeroDates(context, change, mayHaveZeros) ? [ZERO_DATE_MODES] : []),
     ...(rows !== 'none' && mustRecomputeLeniently(change) ? [STRICT_MODES] : []),
   ];
@@ -310,9 +318,26 @@ export function logAlteredTable(context: DdlContext, change: AlteredTable): void
     !hasRows &&
     !usesClock &&
     sqlMode === undefined;
-  job.setBinlogRewrite(
-    isAsWritten ? undefined : { statements, hasRows, usesClock, prefersUtc, copiesAsMysql, skipsForeignKeys, sqlMode },
-  );
+  const updates = plan && loggedUpdates(plan, target, after);
+  const rewrite = { statements, hasRows, updates, usesClock, prefersUtc, copiesAsMysql, skipsForeignKeys, sqlMode };
+  job.setBinlogRewrite(isAsWritten ? undefined : rewrite);
+}
+
+function omitNotNull(editor: DdlTextEditor, node: ddl.AlterTable, { deferred }: UpdatePlan): void {
+  for (const { name, options } of columnDefinitionsOf(node)) {
+    if (findNamed(deferred, name.name) === undefined) continue;
+    for (const option of options) if (option.kind === 'not-null') editor.omit(option);
+  }
+}
+
+function loggedUpdates({ blank, deferred }: UpdatePlan, target: string, after: TableInfo): LoggedUpdates {
+  const nulls = blank.filter((column) => column.type.nullable || deferred.includes(column));
+  const actions = deferred.map((column) => `MODIFY ${columnLine(after, column)}`);
+  return {
+    nullColumns: nulls.map(({ id }) => id),
+    zeroColumns: blank.flatMap((column) => (nulls.includes(column) ? [] : column.id)),
+    closing: actions.length === 0 ? [] : [`ALTER TABLE ${target} ${actions.join(', ')}`],
+  };
 }
 
 /** Returns the edited statement, with its global indexes in the form that MySQL accepts. */

@@ -27,8 +27,8 @@ export function hasUnsafeDefault({ default: given }: ColumnInfo): boolean {
   return given.kind === 'expression' && UNSAFE_CALL.test(given.text);
 }
 
-/** Returns whether a replica would compute different values. The table's rows are then logged after the statement. */
-export function replicaComputesOtherValues({ statement }: DdlContext, before: TableInfo, after: TableInfo): boolean {
+/** Returns the columns in which a replica would compute different values. The rows are then logged after the statement. */
+export function differingColumns({ statement }: DdlContext, before: TableInfo, after: TableInfo): ColumnInfo[] {
   // The binlog does not carry div_precision_increment.
   const dividesOtherwise = statement.variable('div_precision_increment').value !== DEFAULT_DIVISION_DIGITS;
   const isQuotient = ({ default: given }: ColumnInfo): boolean =>
@@ -46,7 +46,8 @@ export function replicaComputesOtherValues({ statement }: DdlContext, before: Ta
     if (replacesNull && !statement.evaluation.sqlMode.strict && /^(json|enum)$/.test(column.type.class)) return true;
     return !sameStoredFormat(old.type, column.type) && !convertsLikeMysql(old.type, column.type);
   };
-  return addedColumns(before, after).some(isAddedDifferently) || keptColumns(before, after).some(isChangedDifferently);
+  const changed = keptColumns(before, after).filter(isChangedDifferently);
+  return [...addedColumns(before, after).filter(isAddedDifferently), ...changed.map(([, column]) => column)];
 }
 
 type TypeFamily = 'exact' | 'real' | 'string' | 'bytes' | 'member' | 'datetime' | 'time' | 'json' | 'other';
