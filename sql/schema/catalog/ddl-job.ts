@@ -29,7 +29,10 @@ export interface JobWork {
   readonly hasPaddedBounds?: boolean | undefined;
 }
 
-/** Describes the updates that give a replica's rows their values after an ALTER TABLE. */
+/**
+ * Describes the updates that give a replica's rows their values after an ALTER TABLE. It needs the feature
+ * `logged-row-updates`, because an older binlog node would write inserts.
+ */
 export interface LoggedUpdates {
   /** The ids of the columns that are NULL before the updates, and of those that have their type's implicit default. */
   readonly nullColumns: readonly number[];
