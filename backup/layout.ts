@@ -23,7 +23,7 @@ export const PARTIAL_BACKUP_FORMAT = 3;
 export const EXTENDED_SCHEMA_FORMAT = 4;
 /** The same for a backup with range partitions on PAD SPACE strings, which versions before 0.15.0 would misread. */
 export const PADDED_BOUNDS_FORMAT = 5;
-/** The same for any backup with compressed blocks, which versions before 0.17.0 would misread. */
+/** The same for any backup with compressed blocks or leftover index entries, which versions before 0.17.0 would misread. */
 export const COMPRESSED_FORMAT = 6;
 export const MARKER_FILE = 'shoal-backup.json';
 const FULL_BACKUPS_FOLDER = 'copies';

@@ -25,6 +25,7 @@ import {
   binlogStartKey,
   channelRange,
   containsExtendedSchema,
+  containsLeftovers,
   containsPaddedBounds,
   decodeBinlogStart,
   MAX_SKEW_MS,
@@ -162,6 +163,7 @@ async function keyRangesToBackUp(storage: Storage, ts: Ts, scope: Scope): Promis
 /** Returns the oldest format whose readers understand the backup. */
 async function requiredFormatVersion({ storage, scope, base, compressionLevel }: BackupJob, ts: Ts): Promise<number> {
   if (compressionLevel > 0 || base?.format === COMPRESSED_FORMAT) return COMPRESSED_FORMAT;
+  if (await containsLeftovers(storage.snapshot(ts), scope)) return COMPRESSED_FORMAT;
   if (await containsPaddedBounds(storage.snapshot(ts), scope)) return PADDED_BOUNDS_FORMAT;
   if (await containsExtendedSchema(storage.snapshot(ts), scope)) return EXTENDED_SCHEMA_FORMAT;
   return scope === undefined ? FORMAT : PARTIAL_BACKUP_FORMAT;

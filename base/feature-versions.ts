@@ -116,6 +116,8 @@ export const FEATURES = {
   'online-foreign-keys': 28,
   /** The binlog follows an ALTER TABLE with updates of the rows whose values a replica cannot compute. */
   'logged-row-updates': 28,
+  /** Global indexes may have entries of removed partitions, which readers and writers ignore. */
+  'leftover-entries': 28,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

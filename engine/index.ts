@@ -266,6 +266,7 @@ export {
   type ForeignKeyInfo,
   generatesIds,
   hasEntryPerRow,
+  hasLeftovers,
   type IndexColumn,
   type IndexInfo,
   isCascading,
@@ -280,6 +281,7 @@ export {
   stableTableId,
   type TableInfo,
   type ViewInfo,
+  withoutLeftovers,
 } from './schema/schema.ts';
 export {
   DateTime,

@@ -43,6 +43,7 @@ export { hasNoBackslashEscapes } from './protocol/mysql/session-port.ts';
 export {
   BackedUpSchema,
   containsExtendedSchema,
+  containsLeftovers,
   containsPaddedBounds,
   dataRanges,
   rangesOfObjects,

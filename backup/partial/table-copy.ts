@@ -106,12 +106,13 @@ export async function copyTables(
     for (const [at, id] of keyRangeTableIds(copy.to).entries())
       destinations.set(oldIds[at], { copy, id, prefix: tablePrefix(id) });
   }
-  // The entries of a global index contain the ids of partitions, which can also change their order.
+  // The entries of a global index contain the ids of partitions, which can also change their order. Those of removed
+  // partitions are left out.
   const withNewPartitions = ({ to }: RestoredTableMapping, entries: readonly KvPair[]): readonly KvPair[] =>
     entries
-      .map((entry) => {
-        const partition = defined(destinations.get(partitionOfEntry(entry.value)), 'an index entry has a partition');
-        return withEntryPartition(to, entry, partition.id);
+      .flatMap((entry) => {
+        const partition = destinations.get(defined(partitionOfEntry(entry.value), 'an index entry has a partition'));
+        return partition === undefined ? [] : [withEntryPartition(to, entry, partition.id)];
       })
       .sort((left, right) => (left.key < right.key ? -1 : 1));
   const boundaries = source.boundaries.flatMap((key) => {

@@ -16,6 +16,7 @@ import {
   defined,
   encodeInt64,
   type Key,
+  type KvPair,
   partOf,
   type TableId,
 } from '../../base/index.ts';
@@ -67,6 +68,8 @@ export class IndexCodec {
   /** The start of all keys of this index. */
   readonly prefix: Key;
   readonly layout: EntryLayout;
+  /** Recognizes the value of an entry whose partition was removed. Undefined if the index has no such entries. */
+  readonly isLeftover: ((value: Uint8Array) => boolean) | undefined;
   readonly #table: TableInfo;
   /** The handles of a global index end with the partition id. */
   readonly #isGlobal: boolean;
@@ -89,6 +92,9 @@ export class IndexCodec {
       return column;
     });
     this.#isGlobal = index.global === true;
+    const leftovers = this.#isGlobal ? table.partitioning?.leftovers : undefined;
+    const removed = leftovers && new Set<TableId | undefined>(leftovers.ids);
+    this.isLeftover = removed && ((value) => removed.has(partitionOfEntry(value)));
     this.#integerKeyEncoder = this.#isGlobal ? undefined : IntegerKeyEncoder.of(table, index, this.#columns);
     this.#restoredDataColumns = restoredColumns(table, index, this.#columns);
     this.#restoredDataEncoder =
@@ -149,6 +155,12 @@ export class IndexCodec {
     let key: string = this.prefix;
     for (let i = 0; i < values.length; i++) key += this.encodeColumn(i, values[i] ?? null, zone);
     return key as Key;
+  }
+
+  /** Returns the entries that belong to rows of the table. */
+  liveEntries(entries: readonly KvPair[]): readonly KvPair[] {
+    const { isLeftover } = this;
+    return isLeftover === undefined ? entries : entries.filter(({ value }) => !isLeftover(value));
   }
 
   decodeHandle(key: Key, value: Uint8Array): Handle {

@@ -22,7 +22,8 @@ export function recordRanges(table: TableWithPartitions): readonly KeyRange[] {
 
 /** Returns the ids of all key ranges that hold rows or index entries. */
 export function keyRangeTableIds(table: TableWithIndexes): readonly TableId[] {
-  return table.indexes.some(isGlobalIndex) ? [table.id, ...physicalIds(table)] : physicalIds(table);
+  if (!table.indexes.some(isGlobalIndex)) return physicalIds(table);
+  return [table.id, ...physicalIds(table), ...(table.partitioning?.leftovers?.ids ?? [])];
 }
 
 /** Returns the ranges of all rows and index entries. */

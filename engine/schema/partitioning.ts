@@ -31,6 +31,11 @@ export interface PartitioningInfo extends PartitionRule {
   readonly listing: PartitionDeclarationStyle;
   /** How the subpartitions were specified. */
   readonly subpartitionListing?: PartitionDeclarationStyle | undefined;
+  /**
+   * The removed partitions that may still have entries in global indexes, and the gateway that deletes those. Readers and
+   * writers treat such an entry as absent.
+   */
+  readonly leftovers?: { readonly ids: readonly TableId[]; readonly owner: string } | undefined;
 }
 
 /** Partitions are listed by name, given as a count with generated names, or omitted, which means a single one. */

@@ -230,6 +230,16 @@ export function isGlobalIndex(index: IndexInfo | undefined): boolean {
   return index?.global === true;
 }
 
+export function hasLeftovers({ partitioning }: TableInfo): boolean {
+  return partitioning?.leftovers !== undefined;
+}
+
+export function withoutLeftovers(table: TableInfo): TableInfo {
+  if (table.partitioning?.leftovers === undefined) return table;
+  const { leftovers: _, ...partitioning } = table.partitioning;
+  return { ...table, partitioning };
+}
+
 /** Returns true for a primary key that is the row handle, and so has no entries of its own. */
 export function isClusteredKey(index: IndexInfo): boolean {
   return index.primary && !isGlobalIndex(index);

@@ -2,7 +2,7 @@
  * Resumes DDL jobs whose owner process has died. One server takes over each job in a transaction and re-executes its
  * statement with the original session settings. The statement then continues the job from its saved progress
  * (`ddl/online-job.ts`). A job that cannot be resumed is rolled back. The runner also starts the backfill of old
- * spatial indexes.
+ * spatial indexes, and deletes the index entries that an interrupted removal of partitions has left.
  */
 
 import type { Env, PeriodicTask } from '../../base/index.ts';
@@ -10,6 +10,7 @@ import { SqlError, sqlErrors } from '../../engine/index.ts';
 import { quoteIdentifier } from '../../parser/index.ts';
 import { LOST_NOTICE_MS, noticeTriggeredTask } from '../../tikv-lite/index.ts';
 import { rollBackJob } from '../execution/ddl/online-job.ts';
+import { deleteAbandonedEntries } from '../execution/ddl/partitions/leftover-entries.ts';
 import { runWithValues } from '../protocol/mysql/bound-query.ts';
 import type { Catalog } from '../schema/catalog/catalog.ts';
 import type { DdlJob } from '../schema/catalog/ddl-job.ts';
@@ -74,6 +75,11 @@ export class DdlJobRunner {
       const own = await this.#takeOver(job);
       if (own !== undefined) await this.#resumeOrRollBack(own);
     }
+    const stopIfClosed = (): void => {
+      if (this.#pollTask.isClosed) throw sqlErrors.cancelledDdlJob();
+    };
+    if (!this.#pollTask.isClosed && (await deleteAbandonedEntries(this.#catalog, stopIfClosed)))
+      this.#hasSeenJobs = true;
     if (!this.#pollTask.isClosed) await this.#spatialBackfill.poll();
   }
 

@@ -4,15 +4,27 @@
  * in statistics, and in the records of past and unfinished work.
  */
 
-import { type Key, type KvPair, keyOf, prefixRange, SeededRandom, type Ts, type YieldPoint } from '../../base/index.ts';
+import {
+  type Key,
+  type KvPair,
+  keyOf,
+  prefixRange,
+  SeededRandom,
+  type TableId,
+  type Ts,
+  type YieldPoint,
+} from '../../base/index.ts';
 import {
   handleOfRecordKey,
   isRecordKey,
+  partitionOfEntry,
+  physicalIds,
   RowDecoder,
   RowEncoder,
   stableTableId,
   storedColumnIds,
   type TableInfo,
+  tableIdOfKey,
   UTC,
 } from '../../engine/index.ts';
 import { type Reader, rangeContains } from '../../tikv-lite/index.ts';
@@ -87,9 +99,12 @@ export async function* currentContents(source: Source): AsyncGenerator<readonly 
   ];
   for (const table of allTables(schema.databases)) {
     const rows = new CurrentRows(table);
+    const partitions = new Set(physicalIds(table));
+    const isLive = ({ key, value }: KvPair): boolean =>
+      partitions.has(tableIdOfKey(key) as TableId) || partitions.has(partitionOfEntry(value) as TableId);
     for (const range of dataRanges(table)) {
       for await (const page of pagesOf(source.reader.scan(range, {}))) {
-        yield page.map((pair) => (isRecordKey(pair.key) ? rows.add(pair) : pair));
+        yield page.filter(isLive).map((pair) => (isRecordKey(pair.key) ? rows.add(pair) : pair));
         await source.yieldPoint();
       }
     }

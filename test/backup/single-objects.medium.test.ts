@@ -207,3 +207,25 @@ test('until an upgrade enables vectors, RESTORE refuses tables with a VECTOR col
   assert.match(await refusal(empty, `RESTORE DATABASE * FROM ${TARGET}`), /RESTORE of a VECTOR column/);
   assert.deepEqual(await empty.rows("SHOW DATABASES LIKE 'd'"), []);
 });
+
+test('a restore replays the removal of a large partition, which rebuilds the global indexes only before the upgrade', async () => {
+  for (const isUpgraded of [false, true]) {
+    const version = FEATURES['leftover-entries'] - (isUpgraded ? 0 : 1);
+    await using server = await openBackedServer(new MemoryDisk(), ONE, undefined, version);
+    await run(
+      server,
+      'CREATE DATABASE d',
+      'CREATE TABLE d.t (id INT PRIMARY KEY GLOBAL, p INT) PARTITION BY HASH (p) PARTITIONS 2',
+      `INSERT INTO d.t VALUES ${Array.from({ length: 1001 }, (_, i) => `(${i}, ${Math.sign(i)})`)}`,
+      `BACKUP LOGS TO ${TARGET}`,
+      `BACKUP DATABASE * TO ${TARGET}`,
+    );
+    const tableId = () => server.sql.session.session.planner.catalog.snapshot().table('d', 't')?.id;
+    const before = tableId();
+    await run(server, 'ALTER TABLE d.t TRUNCATE PARTITION p1', 'INSERT INTO d.t VALUES (7, 2)');
+    assert.equal(tableId() === before, isUpgraded);
+    await untilShipped(server);
+    await run(server, `RESTORE DATABASE d AS e FROM ${TARGET} RESTORED_TS = 'end'`, 'ADMIN CHECK TABLE e.t');
+    assert.deepEqual(await server.rows('SELECT id FROM e.t ORDER BY id'), ['0', '7']);
+  }
+});

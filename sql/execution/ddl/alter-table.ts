@@ -8,12 +8,14 @@ import {
   type ColumnInfo,
   DateTime,
   type Datum,
+  hasLeftovers,
   type IndexInfo,
   implicitDefault,
   lacksSpatialEntries,
   sqlErrors,
   type TableInfo,
   timestampToUtc,
+  yieldOrInterrupt,
 } from '../../../engine/index.ts';
 import type * as ddl from '../../../parser/index.ts';
 import { rowBinder } from '../../planning/binder/table-expression.ts';
@@ -53,6 +55,7 @@ import { addedIndexes, dropIndexes, MIN_ROWS_FOR_ONLINE_DDL, mayDropOnline, requ
 import { OnlineJob, tableBeforeJob, toJobError } from './online-job.ts';
 import { checkPartitionedChange, checkPartitionedReplica, withPartitioning } from './partitions/alter-partitioning.ts';
 import { exchangePartition } from './partitions/exchange-partition.ts';
+import { deleteLeftoverEntries } from './partitions/leftover-entries.ts';
 import { isPartitionAction, managePartitions } from './partitions/manage-partitions.ts';
 import { checkRowsForGlobalIndex } from './partitions/misplaced-rows.ts';
 import { checkForeignKeyIndexesKept, replaceTable } from './reference-check.ts';
@@ -85,7 +88,11 @@ export async function alterTable(context: DdlContext, node: ddl.AlterTable): Pro
   if (resumed === undefined && (await unfinished.needsCleanup(current.id))) {
     await withoutWriters(() => unfinished.cleanUpTable(current.id));
   }
+  if (resumed === undefined)
+    await deleteLeftoverEntries(context.catalog, current, () => yieldOrInterrupt(context.statement.evaluation));
   const before = resumed === undefined ? currentTable(context, database, name) : tableBeforeJob(resumed);
+  // Another gateway has removed a partition in the meantime.
+  if (hasLeftovers(before)) throw new TableIsChanging(NO_JOB);
   if (node.actions.some(affectsPartitions)) {
     await changePartitions(context, { database, table: before }, node);
     return 0;

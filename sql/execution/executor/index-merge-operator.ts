@@ -179,7 +179,7 @@ async function matchingRecordRanges(
       try {
         for (let page = await scanner.next(PAGE_ENTRIES); page.length > 0; page = await scanner.next(PAGE_ENTRIES)) {
           countExaminedPairs(statement, page, indexSource(plan.table, index));
-          for (const { key, value } of keeps === undefined ? page : page.filter(keeps))
+          for (const { key, value } of entries.liveEntries(keeps === undefined ? page : page.filter(keeps)))
             keys.push(codec.recordKey(entries.decodeHandle(key, value)));
           if (keys.length > MAX_MATCHED_ROWS) return undefined;
           await evaluation.yieldIfDue?.();

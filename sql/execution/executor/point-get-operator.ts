@@ -90,7 +90,7 @@ class PointGet implements Operator {
     if (!this.#compiledPointGet.viaIndex) return chain(reader.get(key), (value) => this.#decode(key, value));
     const fetched = reader.prefetcher?.lookUp({ start: key, end: nextKey(key) }, 1, false, this.#indexCodec().layout);
     return chain(fetched?.then(() => reader.get(key)) ?? reader.get(key), (entry) => {
-      if (entry === undefined) return this.#decode(key, undefined);
+      if (entry === undefined || this.#isLeftover(entry)) return this.#decode(key, undefined);
       const record = this.#recordKey(key, entry);
       return chain(reader.get(record), (value) => this.#decode(record, value));
     });
@@ -101,6 +101,7 @@ class PointGet implements Operator {
       this.#decode(record, value) ?? chain(locker.releaseUnmatched(), () => null);
     return chain(locker.read(key), (found) => {
       if (!this.#compiledPointGet.viaIndex || found === undefined) return finish(key, found);
+      if (this.#isLeftover(found)) return finish(key, undefined);
       const record = this.#recordKey(key, found);
       return chain(this.#compiledPointGet.isCovered ? locker.readCovered(record) : locker.read(record), (value) =>
         finish(record, value),
@@ -111,6 +112,10 @@ class PointGet implements Operator {
   #indexCodec(): IndexCodec {
     const { plan, codec } = this.#compiledPointGet;
     return codec.indexCodec(plan.index as NonNullable<typeof plan.index>);
+  }
+
+  #isLeftover(entry: Uint8Array): boolean {
+    return this.#indexCodec().isLeftover?.(entry) === true;
   }
 
   #recordKey(entryKey: Key, entry: Uint8Array): Key {

@@ -194,10 +194,12 @@ export class MultiRangeScanOperator implements Operator {
     if (pairs === undefined) return null;
     countExaminedPairs(this.#context.statement, pairs, this.#scan.source);
     if (pairs.length >= this.#batchSize) this.#batchSize = Math.min(MAX_BATCH_ROWS, this.#batchSize * 2);
-    if (!this.#scan.lookup) return this.#decode(pairs);
+    const live = this.#scan.indexWithLeftovers?.liveEntries(pairs) ?? pairs;
+    if (live.length === 0 && pairs.length > 0) return this.#context.evaluation.yieldIfDue?.()?.then(() => undefined);
+    if (!this.#scan.lookup) return this.#decode(live);
     const { plan, codec } = this.#scan;
     const index = codec.indexCodec(plan.index as NonNullable<typeof plan.index>);
-    this.#pendingRecordKeys.fill(pairs.map(({ key, value }) => codec.recordKey(index.decodeHandle(key, value))));
+    this.#pendingRecordKeys.fill(live.map(({ key, value }) => codec.recordKey(index.decodeHandle(key, value))));
     return this.#readRecords();
   }
 

@@ -23,6 +23,7 @@ import {
   type FieldType,
   Filter,
   gatherRows,
+  type IndexCodec,
   indexAppender,
   mayTakeLong,
   type Operator,
@@ -66,6 +67,8 @@ export interface CompiledScan extends ScanKeyLookups {
   readonly ranges: (context: ExecutionContext) => readonly KeyRange[];
   /** Set if the keys within the ranges have to be put into value order. */
   readonly paddedOrder: PaddedKeyOrder | undefined;
+  /** Set if the scan is of an index that has entries of removed partitions. */
+  readonly indexWithLeftovers: IndexCodec | undefined;
   readonly append: RowAppender;
   readonly readPacked: PackedReader;
   readonly predicate: CompiledConjunction | undefined;
@@ -87,8 +90,8 @@ export function compileScan(
   if (hasDynamicRanges(plan)) return compileIndexMerge(plan, (records) => compileScan(records, goal));
   if (typeof plan.partitionOrder === 'object')
     return compilePartitionMerge(plan, plan.partitionOrder, (partition) => compileScan(partition, goal));
-  const lookup =
-    plan.index === undefined || plan.covering ? undefined : tableCodec(plan.table).indexCodec(plan.index).layout;
+  const index = plan.index && tableCodec(plan.table).indexCodec(plan.index);
+  const lookup = plan.covering ? undefined : index?.layout;
   const firstSlow = plan.conditions.findIndex(mayTakeLong);
   const quick = firstSlow < 0 ? plan.conditions : plan.conditions.slice(0, firstSlow);
   const predicate = quick.length === 0 ? undefined : compileConjunction(quick);
@@ -98,6 +101,7 @@ export function compileScan(
     codec: tableCodec(plan.table),
     ranges: compileScanRanges(plan),
     paddedOrder: plan.paddedOrder?.sorts === 'keys' ? paddedKeyOrder(plan) : undefined,
+    indexWithLeftovers: index?.isLeftover && index,
     append:
       plan.index !== undefined && plan.covering
         ? indexAppender(plan.table, plan.index, plan.offsets)
@@ -211,8 +215,9 @@ class ScanOperator implements Operator {
 
   /** Returns whether to read packed rows and decode only the needed columns, which pays for large batches. */
   #shouldReadPackedRows(): boolean {
-    const { plan, lookup, hasWholeKeys } = this.#scan;
-    if (lookup || plan.reverse || hasWholeKeys || this.#pageSize() < FIRST_BATCH_ROWS) return false;
+    const { plan, lookup, hasWholeKeys, indexWithLeftovers } = this.#scan;
+    if (lookup || indexWithLeftovers || plan.reverse || hasWholeKeys || this.#pageSize() < FIRST_BATCH_ROWS)
+      return false;
     return plan.index === undefined || !this.#needsKeys();
   }
 
@@ -322,7 +327,9 @@ class ScanOperator implements Operator {
     }
     countExaminedPairs(this.#context.statement, pairs, this.#scan.source);
     this.#countRead(pairs.length);
-    return this.#scan.lookup ? this.#lookUpRecords(pairs) : this.#decode(pairs);
+    const live = this.#scan.indexWithLeftovers?.liveEntries(pairs) ?? pairs;
+    if (live.length === 0) return this.#yieldIfDue();
+    return this.#scan.lookup ? this.#lookUpRecords(live) : this.#decode(live);
   }
 
   #lookUpRecords(entries: readonly KvPair[]): ValueOrPromise<Batch | undefined> {

@@ -9,7 +9,7 @@
  */
 
 import { memoized } from '../../../base/index.ts';
-import { type Expression, isGlobalIndex, RowSet } from '../../../engine/index.ts';
+import { type Expression, hasLeftovers, isGlobalIndex, RowSet } from '../../../engine/index.ts';
 import {
   type CoprocessorAbilities,
   type DagExecutor,
@@ -143,6 +143,8 @@ class PushDown {
     const { table, index, offsets, reverse, columns, estimatedRows } = plan;
     // Older versions of TiKV cannot find a hidden row id that follows a partition id in a key.
     if (isGlobalIndex(index) && offsets.includes(-1)) return plan;
+    // Stores do not know which partitions were removed.
+    if (isGlobalIndex(index) && hasLeftovers(table)) return plan;
     const types = columns.map((column) => column.type);
     const dag: DagRequest = { scan: { table, index, offsets, types, reverse }, executors: [] };
     const scan: PhysicalScan = { ...plan, conditions: [] };

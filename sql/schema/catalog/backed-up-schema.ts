@@ -5,6 +5,7 @@
 
 import { type Key, type KeyRange, type KvPair, nextKey } from '../../../base/index.ts';
 import {
+  hasLeftovers,
   indexRanges,
   isGlobalIndex,
   isPadded,
@@ -12,6 +13,7 @@ import {
   stableTableId,
   type TableInfo,
   tableRanges,
+  withoutLeftovers,
 } from '../../../engine/index.ts';
 import { type Reader, rangeContains } from '../../../tikv-lite/index.ts';
 import type { ObjectName } from '../../statement/backups.ts';
@@ -131,6 +133,11 @@ export function containsPaddedBounds(reader: Reader, objects: readonly ObjectNam
   return containsTable(reader, objects, hasPaddedBounds, (copy) => copy.hasPaddedBounds === true);
 }
 
+/** Like `containsExtendedSchema`, for tables with index entries of removed partitions. */
+export function containsLeftovers(reader: Reader, objects: readonly ObjectName[] | undefined): Promise<boolean> {
+  return containsTable(reader, objects, hasLeftovers, () => false);
+}
+
 async function containsTable(
   reader: Reader,
   objects: readonly ObjectName[] | undefined,
@@ -184,7 +191,8 @@ export class BackedUpSchema {
     const stored = job && decodeRecord<DdlJob>(job).work?.before;
     const before = stored === undefined ? table : decodeTable(table.databaseId, encodeRecord(stored));
     return {
-      ...before,
+      // Callers that copy the table's keys leave out the entries of removed partitions.
+      ...withoutLeftovers(before),
       indexes: before.indexes.filter(({ state }) => state === 'public'),
       // Rows may already have values under the ids of new columns.
       nextColumnId: table.nextColumnId,

@@ -352,6 +352,8 @@ export class Catalog {
   readonly resumed = new Map<number, DdlJob>();
   /** Jobs that failed on this server and could not be rolled back. */
   readonly abandoned = new Set<number>();
+  /** The tables whose leftover index entries this server is deleting. */
+  readonly cleanedTables = new Set<number>();
   /** When set, running jobs stop and are resumed after the next start. */
   isClosing = false;
   readonly #keepsHistory: boolean;

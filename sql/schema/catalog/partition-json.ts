@@ -46,6 +46,7 @@ export interface PartitioningJson extends PartitionRuleJson {
   readonly listing?: PartitionDeclarationStyle;
   readonly subpartition?: PartitionRuleJson & { readonly listing: PartitionDeclarationStyle };
   readonly definitions: readonly DefinitionJson[];
+  readonly leftovers?: PartitioningInfo['leftovers'];
 }
 
 const METHODS: readonly PartitionRule['method'][] = ['range', 'hash', 'list', 'key'];
@@ -76,6 +77,7 @@ export function encodePartitioning(info: PartitioningInfo): PartitioningJson {
     ...encodeRule(info),
     enable: true,
     num: partitions.length,
+    ...(info.leftovers && { leftovers: info.leftovers }),
     ...(listing === 'names' ? {} : { listing }),
     ...(rule === undefined ? {} : { subpartition: { ...encodeRule(rule), listing: subpartitionListing } }),
     definitions: partitions.map((partition) => ({
@@ -115,6 +117,7 @@ export function decodePartitioning(json: PartitioningJson): PartitioningInfo {
     ...decodeRule(json),
     ...(rule === undefined ? {} : { subpartitions: decodeRule(rule), subpartitionListing: rule.listing }),
     listing,
+    ...(json.leftovers && { leftovers: json.leftovers }),
     partitions: json.definitions.map(
       (definition): PartitionInfo => ({
         ...decodePart(definition),

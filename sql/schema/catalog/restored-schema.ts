@@ -13,6 +13,7 @@ import {
   prefixRange,
 } from '../../../base/index.ts';
 import {
+  hasLeftovers,
   isGlobalIndex,
   isVector,
   physicalIds,
@@ -165,6 +166,8 @@ export async function checkTablesSupported({ features }: Catalog, tables: readon
     throw sqlErrors.notSupportedYet('RESTORE of a global index before all servers are upgraded');
   if (tables.some(({ columns }) => columns.some(isVector)) && !(await features.isActive('vectors')))
     throw sqlErrors.notSupportedYet('RESTORE of a VECTOR column before all servers are upgraded');
+  if (tables.some(hasLeftovers) && !(await features.isActive('leftover-entries')))
+    throw sqlErrors.notSupportedYet('RESTORE of a partly removed partition before all servers are upgraded');
   if (tables.some(hasPaddedBounds) && !(await features.isActive('padded-keys')))
     throw sqlErrors.notSupportedYet('RESTORE of range partitions on padded strings before all servers are upgraded');
 }

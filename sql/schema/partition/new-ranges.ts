@@ -9,7 +9,10 @@ export function withNewPhysicalIds(table: TableInfo, id: number, nextId: () => n
   return partitioning === undefined ? moved : { ...moved, partitioning: emptyPartitions(partitioning, nextId) };
 }
 
-export function emptyPartitions(partitioning: PartitioningInfo, nextId: () => number): PartitioningInfo {
+export function emptyPartitions(
+  { leftovers: _, ...partitioning }: PartitioningInfo,
+  nextId: () => number,
+): PartitioningInfo {
   const empty = <P extends PartitionPart>(part: P): P => ({ ...part, id: nextId() as TableId });
   return {
     ...partitioning,

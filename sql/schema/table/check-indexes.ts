@@ -145,7 +145,9 @@ async function forEachIndexEntry(
   visit: (key: Key, handle: Handle, value: Uint8Array) => void,
 ): Promise<void> {
   for (const range of indexRanges(table, codec.index)) {
-    await forEachKvPair(host, range, (key, value) => visit(key, codec.decodeHandle(key, value), value));
+    await forEachKvPair(host, range, (key, value) => {
+      if (codec.isLeftover?.(value) !== true) visit(key, codec.decodeHandle(key, value), value);
+    });
   }
 }
 

@@ -1,11 +1,13 @@
 /** Writes only the global index entries of rows, for DDL that changes the partitions of a table. It takes no locks. */
 
+import type { TableId } from '../../../base/index.ts';
 import {
   type Handle,
   type IndexCodec,
   type IndexEntry,
   isGlobalIndex,
   nullRow,
+  partitionOfEntry,
   type RowDecoder,
   type TableInfo,
   UTC,
@@ -62,6 +64,12 @@ export class GlobalIndexEntries {
 
   remove(transaction: Transaction, row: StoredRow): void {
     for (const { key } of this.#entriesOf(row)) transaction.delete(key);
+  }
+
+  /** Deletes the entries of a removed partition's rows, except those whose keys other rows have taken since. */
+  async removeLeftovers(transaction: Transaction, rows: readonly StoredRow[], partition: TableId): Promise<void> {
+    const stored = await transaction.batchGet(rows.flatMap((row) => this.#entriesOf(row).map(({ key }) => key)));
+    for (const [key, value] of stored) if (partitionOfEntry(value) === partition) transaction.delete(key);
   }
 
   #entriesOf({ values, handle }: StoredRow): readonly EntryWithIndex[] {

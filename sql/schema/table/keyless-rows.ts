@@ -169,7 +169,9 @@ export class KeylessRowFinder {
       const records =
         index === undefined
           ? page.map(({ key, value }) => [key, value] as const)
-          : await reader.batchGet(page.map(({ key, value }) => codec.recordKey(index.decodeHandle(key, value))));
+          : await reader.batchGet(
+              index.liveEntries(page).map(({ key, value }) => codec.recordKey(index.decodeHandle(key, value))),
+            );
       for (const [key, value] of records) {
         const handle = codec.handleOf(key);
         const identity = this.#addCandidateRow(handle, decoder.decode(handle, value, zone));

@@ -91,7 +91,9 @@ function uniqueIndexRowFinder(session: WriteSession, writer: TableWriter, index:
           )
         : (buffered ?? undefined);
     return chain(value, (entry) =>
-      entry === undefined ? undefined : writer.read(session, index.decodeHandle(key, entry)),
+      entry === undefined || index.isLeftover?.(entry) === true
+        ? undefined
+        : writer.read(session, index.decodeHandle(key, entry)),
     );
   };
   return { find, changed: () => undefined };

@@ -10,6 +10,7 @@ import {
   type Handle,
   handleLayoutOf,
   hasEntryPerRow,
+  hasLeftovers,
   IndexCodec,
   type IndexInfo,
   isGlobalIndex,
@@ -44,7 +45,7 @@ export class TableCodec {
   /** Multi-valued indexes: rows have one entry for each element. */
   readonly arrays: readonly MultiValuedIndex[];
   readonly hasUniqueIndex: boolean;
-  /** A backfill may be writing index entries for existing rows. */
+  /** DDL may be writing index entries for existing rows, or deleting leftover ones. */
   readonly isBeingIndexed: boolean;
   /** The table has no clustered key, so its handles are hidden row ids. */
   readonly hasRowId: boolean;
@@ -70,7 +71,7 @@ export class TableCodec {
       .filter(({ kind, state }) => kind === 'array' && state !== 'none')
       .map((index) => new MultiValuedIndex(table, index, newIndexCodec));
     this.hasUniqueIndex = [...this.indexes, ...this.arrays].some(({ index }) => index.unique);
-    this.isBeingIndexed = table.indexes.some(({ state }) => state === 'write-only');
+    this.isBeingIndexed = hasLeftovers(table) || table.indexes.some(({ state }) => state === 'write-only');
     this.dependsOnZone = hasTimeZoneDependentRules(table);
     this.hasRowId = !table.pkIsHandle && !table.isCommonHandle;
     this.handleOffset = table.pkIsHandle ? (handleLayoutOf(table).columnOffsets[0] ?? -1) : -1;

@@ -20,6 +20,7 @@ import {
   type Datum,
   type FieldType,
   type Handle,
+  hasLeftovers,
   type IndexCodec,
   type IndexEntry,
   type IndexInfo,
@@ -202,7 +203,7 @@ export class TableWriter {
 
   /** Whether `putWithDeferredCheck` may write rows of the transaction. */
   mayDeferUniqueCheck({ transaction }: WriteSession): boolean {
-    return !this.#isTemporary && transaction.insertUnlocked !== undefined;
+    return !this.#isTemporary && !hasLeftovers(this.table) && transaction.insertUnlocked !== undefined;
   }
 
   /**
@@ -427,7 +428,8 @@ export class TableWriter {
     { all, isKept }: { readonly all: boolean; readonly isKept: boolean },
   ): Promise<UniqueKeyConflict[]> {
     const { transaction, locks } = session;
-    const read = isKept && locks.hasSharedLocks && !this.#isTemporary ? lockNewOrShareExisting : lockAndRead;
+    const mayShare = isKept && locks.hasSharedLocks && !this.#isTemporary && !hasLeftovers(this.table);
+    const read = mayShare ? lockNewOrShareExisting : lockAndRead;
     const conflicts: UniqueKeyConflict[] = [];
     // Each element of an array may conflict with another row.
     const hasUniqueArray = this.codec.arrays.some(({ index }) => index.unique);
@@ -435,7 +437,7 @@ export class TableWriter {
     for (const { key, index } of this.uniqueKeys(row)) {
       const buffered = transaction.buffered(key);
       const value = buffered === undefined ? await read(locks, key) : buffered;
-      if (value === undefined || value === null) continue;
+      if (value === undefined || value === null || index?.isLeftover?.(value) === true) continue;
       const handle = index === undefined ? this.codec.handleOf(key) : index.decodeHandle(key, value);
       // An index that is still being built may yet be rolled back, so it must not cause a row to be replaced or
       // updated.
@@ -516,6 +518,8 @@ export class TableWriter {
 
   /** Locks the keys and makes sure that no row has them. */
   #lockUniqueKeys(session: WriteSession, row: StoredRow, keys: readonly UniqueKey[]): ValueOrPromise<void> {
+    if (hasLeftovers(this.table) && keys.some(({ index }) => index?.isLeftover !== undefined))
+      return this.#lockAmongLeftovers(session, row, keys);
     const open: Key[] = [];
     for (const [i, { key, index }] of keys.entries()) {
       const buffered = session.transaction.buffered(key);
@@ -551,6 +555,20 @@ export class TableWriter {
       return locked instanceof Promise ? locked.then(() => undefined, fail) : undefined;
     } catch (error) {
       return fail(error);
+    }
+  }
+
+  /** Like `#lockUniqueKeys`, where an existing key is free if its row was in a removed partition. */
+  async #lockAmongLeftovers(session: WriteSession, row: StoredRow, keys: readonly UniqueKey[]): Promise<void> {
+    for (const { key, index } of keys) {
+      if (index?.isLeftover === undefined) {
+        await this.#lockUniqueKeys(session, row, [{ key, index }]);
+        continue;
+      }
+      if (session.locks.isStale) await session.locks.refreshForUpdateTs();
+      const buffered = session.transaction.buffered(key);
+      const value = buffered === undefined ? await lockAndRead(session.locks, key) : buffered;
+      if (value !== undefined && value !== null && !index.isLeftover(value)) throw this.dupEntry(row, index);
     }
   }
 

@@ -184,3 +184,13 @@ test('ALTER DATABASE sets the replicas of its tables, but not of views, temporar
   await assert.rejects(client.query('alter database e charset latin1 set tiflash replica 1'), { errno: 1064 });
   await assert.rejects(client.query('alter database information_schema set tiflash replica 1'), { errno: 1044 });
 });
+
+test('removing a large partition of a table with a global index leaves the replica available', async () => {
+  await create(client, 'wide', RANGES, ', primary key (id) global');
+  for (const action of ['truncate', 'drop']) {
+    await client.query(`insert into wide values ${Array.from({ length: 1000 }, (_, i) => `(${100 + i}, 5, 'old')`)}`);
+    await client.query(`alter table wide ${action} partition p0`);
+    assert.deepEqual(await answerOf(client, 'select count(*) as n from wide'), [{ n: 60 }]);
+  }
+  assert.deepEqual(server.failures, []);
+});

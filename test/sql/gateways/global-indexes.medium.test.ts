@@ -51,7 +51,6 @@ async function stallDuring(gateways: TwoGateways, start: () => Promise<unknown>)
 
 for (const [action, state] of [
   ['REORGANIZE PARTITION old, low INTO (PARTITION low VALUES LESS THAN (15))', 'synced'],
-  ['DROP PARTITION old', 'synced'],
   ['EXCHANGE PARTITION old WITH TABLE d.spare', 'rollback done'],
 ] as const) {
   test(`writes continue during ${action}, and another gateway ends the stalled DDL job without leaking keys`, async () => {

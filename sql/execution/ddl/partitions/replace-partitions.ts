@@ -2,12 +2,12 @@
  * Replaces some partitions of a table by others, and keeps its global indexes correct.
  *
  * If few rows are affected, writers are blocked, and the global index entries change in the transaction of the schema
- * change. Otherwise the change is an online copy that shares the unaffected partitions with the original. A table with
- * global indexes then gets a new id, under which those indexes are built again. In both cases, no entry ever refers to a
- * partition that the table does not have, so readers and writers need not filter entries.
+ * change. If many rows only leave the table, their entries are hidden and then deleted (`leftover-entries.ts`). Otherwise
+ * the change is an online copy that shares the unaffected partitions with the original. A table with global indexes then
+ * gets a new id, under which those indexes are built again.
  */
 
-import type { KvPair, TableId } from '../../../../base/index.ts';
+import { type KvPair, reportIfBug, type TableId } from '../../../../base/index.ts';
 import {
   type IndexInfo,
   isGlobalIndex,
@@ -19,6 +19,7 @@ import {
   type TableInfo,
   type TimeZone,
   tableRange,
+  yieldOrInterrupt,
 } from '../../../../engine/index.ts';
 import { RangesScanner, type Transaction } from '../../../../tikv-lite/index.ts';
 import { NO_JOB, type SchemaEdit, TableIsChanging } from '../../../schema/catalog/catalog.ts';
@@ -37,6 +38,7 @@ import { type CopyPlan, prepareOnlineCopy } from '../online-copy.ts';
 import { MIN_ROWS_FOR_ONLINE_DDL, requireUnchanged } from '../online-index.ts';
 import { OnlineJob } from '../online-job.ts';
 import { hasFewerRowsThan } from '../scan-rows.ts';
+import { deleteLeftoverEntries } from './leftover-entries.ts';
 
 export interface PartitionChange extends WrittenTable {
   /** Returns the new partitioning. It takes the ids of all new key ranges from `nextId`, always in the same order. */
@@ -56,24 +58,39 @@ export interface ExchangePartitionSteps {
 
 export async function replacePartitions(context: DdlContext, change: PartitionChange): Promise<void> {
   const { job, catalog, withoutWriters = (alone) => alone() } = context;
-  const { database, table, dropped } = change;
+  const { database, table, moved, dropped, exchange } = change;
   const rows = catalog.statistics.rows(table.id) ?? 0;
   const mayRunOnline = job !== undefined && context.features.has('global-indexes');
-  if (mayRunOnline && (job.job?.work !== undefined || !(await affectsFewRows(context, change)))) {
+  const mayHideEntries = moved.length === 0 && exchange === undefined && context.features.has('leftover-entries');
+  if (mayRunOnline && (job.job?.work !== undefined || !(mayHideEntries || (await affectsFewRows(context, change))))) {
     const copy = await prepareOnlineCopy(context, copyPlan(context, change));
     await new OnlineJob({ ...context, job }, database, table, copy).run().catch(rethrowMappingJobLost);
   } else {
     await withoutWriters(async () => {
       requireUnchanged({ snapshot: catalog.snapshot() }, table);
       // The writers that this statement waited for may have added rows.
-      if (mayRunOnline && !(await affectsFewRows(context, change))) throw new TableIsChanging(NO_JOB);
-      await replaceWithWritersBlocked(context, change);
+      if (!mayRunOnline || (await affectsFewRows(context, change))) await replaceWithWritersBlocked(context, change);
+      else if (mayHideEntries) await removeAndHideEntries(context, change);
+      else throw new TableIsChanging(NO_JOB);
     });
   }
-  const { id } = catalog.snapshot().table(database, table.name) ?? table;
+  const after = catalog.snapshot().table(database, table.name) ?? table;
+  const { id } = after;
   // The rows of single partitions are not counted, so the old estimate stays until the table is analyzed.
   if (dropped.length > 0 || id !== table.id)
     catalog.statistics.recordGuess(id, dropped.length === physicalIds(table).length ? 0 : rows);
+  // The change has committed, so the statement must not fail any more. `DdlJobRunner` finishes what it leaves undone.
+  await deleteLeftoverEntries(catalog, after, () => yieldOrInterrupt(context.statement.evaluation)).catch(reportIfBug);
+}
+
+function removeAndHideEntries(context: DdlContext, change: PartitionChange): Promise<void> {
+  const { table, dropped } = change;
+  const leftovers = { ids: dropped, owner: context.catalog.leases.owner };
+  return changeSchema(context, (schema) => {
+    requireUnchanged(schema, table);
+    const partitioning = { ...change.partitioning(() => schema.allocateId()), leftovers };
+    publishPartitionChange(context, schema, change, { ...table, partitioning });
+  });
 }
 
 async function affectsFewRows(

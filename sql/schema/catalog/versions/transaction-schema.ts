@@ -107,9 +107,12 @@ function hasSamePartitions(old: TableInfo, now: TableInfo): boolean {
   return physicalIds(old).every((id) => kept.has(id));
 }
 
-/** The table as it is now, without the indexes that `old` did not have. */
-function withoutNewerIndexes(old: TableInfo, now: TableInfo): TableInfo {
-  if (old === now) return now;
+/** The table as it is now, without the indexes that `old` did not have, and with the leftover entries that it had. */
+function withoutNewerIndexes(old: TableInfo, newest: TableInfo): TableInfo {
+  if (old === newest) return newest;
+  const leftovers = old.partitioning?.leftovers;
+  const now =
+    leftovers && newest.partitioning ? { ...newest, partitioning: { ...newest.partitioning, leftovers } } : newest;
   const usable = new Set(old.indexes.filter(({ state }) => state === 'public').map(({ id }) => id));
   if (now.indexes.every(({ id, state }) => usable.has(id) || state !== 'public')) return now;
   const indexes = now.indexes.map((index): IndexInfo => (usable.has(index.id) ? index : { ...index, state: 'none' }));
