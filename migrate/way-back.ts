@@ -5,6 +5,7 @@
 
 import { quoteString } from '../parser/index.ts';
 import { parseReplicaSelections, type Selection } from '../sql/index.ts';
+import type { Connection } from './connection.ts';
 import type { Migration } from './migration.ts';
 import type { Login } from './options.ts';
 import { effectiveSelection, isPartial, replicationFilter, tableFilterRules, unionOf } from './selection.ts';
@@ -42,11 +43,19 @@ function gtidModeSteps(mode: string | undefined): readonly string[] {
   return steps.length === 0 ? [] : ['SET PERSIST enforce_gtid_consistency = ON;', ...steps];
 }
 
+/** Returns whether the source must use TLS to reach the target, because the target or this command's login requires it. */
+async function needsTls(target: Connection, { sslMode = 'PREFERRED' }: Login): Promise<boolean> {
+  if (sslMode !== 'DISABLED' && sslMode !== 'PREFERRED') return true;
+  return (await target.variables('require_secure_transport'))['require_secure_transport'] === 'ON';
+}
+
 async function mySqlFailback(
   { source, target }: Migration,
-  { host, port, user }: Login,
+  login: Login,
   selection: Selection,
 ): Promise<readonly string[]> {
+  const { host, port, user } = login;
+  const security = (await needsTls(target, login)) ? 'SOURCE_SSL = 1' : 'GET_SOURCE_PUBLIC_KEY = 1';
   const { gtid_mode: mode } = await source.variables('gtid_mode');
   const executed = (await source.value('SELECT @@GLOBAL.gtid_executed')) ?? '';
   // What the target has logged of its own before the cutover is not for the source.
@@ -55,7 +64,7 @@ async function mySqlFailback(
     ...gtidModeSteps(mode),
     ...(own ? [`SET GLOBAL gtid_purged = '+${own.replaceAll('\n', '')}';`] : []),
     `CHANGE REPLICATION SOURCE TO SOURCE_HOST = ${quoteString(host)}, SOURCE_PORT = ${port}, SOURCE_USER = ${quoteString(user)},`,
-    "  SOURCE_PASSWORD = '', SOURCE_AUTO_POSITION = 1, GET_SOURCE_PUBLIC_KEY = 1 FOR CHANNEL 'shoal';",
+    `  SOURCE_PASSWORD = '', SOURCE_AUTO_POSITION = 1, ${security} FOR CHANNEL 'shoal';`,
     `CHANGE REPLICATION FILTER ${replicationFilter(selection)} FOR CHANNEL 'shoal';`,
     "START REPLICA FOR CHANNEL 'shoal';",
   ];
@@ -64,9 +73,11 @@ async function mySqlFailback(
 /** MariaDB reads a binlog of its own, which begins when it is turned on. */
 async function mariaDbFailback(
   { target, progress }: Migration,
-  { host, port, user }: Login,
+  login: Login,
   selection: Selection,
 ): Promise<readonly string[]> {
+  const { host, port, user } = login;
+  const security = (await needsTls(target, login)) ? ' MASTER_SSL = 1,' : '';
   if ((await target.variables('binlog_mariadb'))['binlog_mariadb'] === 'ON') {
     progress.warn('binlog_mariadb was already ON; if the target has logged changes in it, set it OFF and ON again now');
   }
@@ -76,7 +87,7 @@ async function mariaDbFailback(
       ([rule, values]) => `SET GLOBAL replicate_${rule} = ${quoteString(values.join())};`,
     ),
     `CHANGE MASTER TO MASTER_HOST = ${quoteString(host)}, MASTER_PORT = ${port}, MASTER_USER = ${quoteString(user)},`,
-    "  MASTER_PASSWORD = '', MASTER_USE_GTID = no, MASTER_LOG_FILE = 'mariadb.000001', MASTER_LOG_POS = 4;",
+    `  MASTER_PASSWORD = '',${security} MASTER_USE_GTID = no, MASTER_LOG_FILE = 'mariadb.000001', MASTER_LOG_POS = 4;`,
     'START SLAVE;',
   ];
 }

@@ -26,7 +26,8 @@ export function moveWithoutGlobalLock(source: Source, target: Target): Promise<v
     const output = await copy.expect(0).finally(() => (isDone = true));
     await writing;
     assert.match(output, /definitions or accounts are being changed/);
-    await migrate(shoal, '--cutover').expect(0);
+    await shoal.connection.query('SET GLOBAL require_secure_transport = ON');
+    assert.match(await migrate(shoal, '--cutover').expect(0), /SOURCE_SSL = 1/);
     for (const table of ['log', 'old', 'late']) {
       const totals = `SELECT COUNT(*), SUM(n) FROM moves.${table}`;
       assert.deepEqual(await rowsOf(shoal, totals), await rowsOf(source, totals));
