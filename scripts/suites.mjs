@@ -238,6 +238,10 @@ export const SOAK = [
   script('sources-cluster', 10, 'test:ecosystem sources --cluster --source mysql8'),
   script('cdc-tikv-only', 10, 'test:ecosystem cdc mysql-gtid debezium --source tikv-only'),
   script('tpcds', 15, 'test:ecosystem tpcds'),
+  script('gh-ost', 15, 'test:ecosystem gh-ost', {
+    ...ALONE,
+    lacks: process.env['TEST_GH_OST'] ? undefined : 'TEST_GH_OST does not name the gh-ost program',
+  }),
   ...[
     'sources',
     'apps',

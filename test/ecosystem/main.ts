@@ -17,6 +17,7 @@
  * - `haproxy`: gateways behind a load balancer
  * - `alerts`: the alert rules in Prometheus
  * - `monitoring`: mysqld_exporter's counters, compared with MySQL
+ * - `gh-ost`: an online schema change under load
  * - `kubernetes`: the manifests
  *
  * The suites need the clients' toolchains and the network to download them, and report what is missing.
@@ -34,6 +35,7 @@ import { runClients } from './clients/run-clients.ts';
 import { runCopies } from './copies/run-copies.ts';
 import { runDumps } from './dumps/run-dumps.ts';
 import { runFlight } from './flight/run-flight.ts';
+import { runGhOst } from './gh-ost/run-gh-ost.ts';
 import { runHaproxy } from './haproxy/run-haproxy.ts';
 import { runKubernetes } from './kubernetes/run-kubernetes.ts';
 import { runMigrate } from './migrate/run-migrate.ts';
@@ -115,6 +117,7 @@ const others: Readonly<Record<string, (args: readonly string[]) => Promise<numbe
   haproxy: runHaproxy,
   alerts: runAlerts,
   monitoring: runMonitoring,
+  'gh-ost': runGhOst,
   kubernetes: runKubernetes,
 };
 const known = [...Object.keys(suites), ...Object.keys(others)];
