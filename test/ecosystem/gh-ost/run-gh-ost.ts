@@ -78,8 +78,6 @@ async function alterUnderLoad(program: string, port: number, ports: readonly num
         program,
         ...['--host=127.0.0.1', `--port=${port}`, '--user=root', `--database=${database}`, '--table=t'],
         '--alter=MODIFY v BIGINT NOT NULL, ADD note INT NOT NULL DEFAULT 7, ADD KEY (v)',
-        // The default timing is too tight for three nodes on a small, busy machine.
-        ...['--cut-over-lock-timeout-seconds=10', '--heartbeat-interval-millis=1000', '--max-lag-millis=5000'],
         ...['--allow-on-master', '--chunk-size=500', '--serve-socket-file=gh-ost.sock', '--verbose', '--execute'],
       ])
       .finally(() => {
