@@ -26,6 +26,8 @@ import type { LockWaitOptions, ServerLocks } from './server-locks.ts';
 
 const FIRST_LOCK_ATTEMPT_MS = 500;
 const MAX_LOCK_ATTEMPT_MS = 2000;
+/** An attempt is extended by this multiple of the time that publishing took, so that slow gateways can acknowledge. */
+const PUBLISH_TIME_FACTOR = 3;
 const FIRST_POLL_MS = 1;
 const MAX_POLL_MS = 25;
 
@@ -113,7 +115,7 @@ export class ExplicitLockManager {
       const untilMs = request.server === undefined ? Math.min(deadlineMs, clock.monotonicMs() + holdMs) : deadlineMs;
       const lock: LockRecord = { name: `${age}:${++this.#lockNameCounter}`, ...request };
       try {
-        return await this.#acquireBeforeDeadline(untilMs, lock, wait, lost);
+        return await this.#acquireBeforeDeadline({ untilMs, deadlineMs }, lock, wait, lost);
       } catch (error) {
         if (!isLockTimeout(error) || clock.monotonicMs() >= deadlineMs) throw error;
         if (clock.monotonicMs() >= untilMs) await pause(timers, Math.min(holdMs, deadlineMs - clock.monotonicMs()));
@@ -127,13 +129,15 @@ export class ExplicitLockManager {
   }
 
   async #acquireBeforeDeadline(
-    untilMs: number,
+    attempt: { readonly untilMs: number; readonly deadlineMs: number },
     lock: LockRecord,
     wait: LockWaitOptions,
     lost: () => void,
   ): Promise<SessionLock> {
     const { others, clock, timers, untilXaEnds } = this.#options;
     const { name, read = [], write = [] } = lock;
+    let { untilMs } = attempt;
+    const beganMs = clock.monotonicMs();
     const outdatedGateways = (await others?.outdatedGateways()) ?? [];
     const claim = requestLocalLocks(this.#options, lock);
     const release = async (): Promise<void> => {
@@ -157,6 +161,7 @@ export class ExplicitLockManager {
     this.#heldLocks.set(kept, lost);
     try {
       await others?.publishLock(lock);
+      untilMs = Math.min(attempt.deadlineMs, untilMs + PUBLISH_TIME_FACTOR * (clock.monotonicMs() - beganMs));
       for (let pollMs = FIRST_POLL_MS; !claim.isGranted(); pollMs = Math.min(2 * pollMs, MAX_POLL_MS)) {
         keepWaiting();
         await pause(timers, pollMs);

@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { pause } from '../../../base/index.ts';
 import { SqlError } from '../../../engine/index.ts';
 import { type GatewaySession, openTwoGateways, type TwoGateways } from './two-gateways.ts';
 
@@ -195,4 +196,17 @@ test('the holder of a table lock can alter the table while DDL on another gatewa
     await left.query('UNLOCK TABLES');
     await world.settle(done);
     assert.deepEqual(await left.query('SELECT * FROM u'), [['1', '2', '3']]);
+  }));
+
+test('LOCK TABLES is granted although an exchange between the gateways takes longer than an attempt', () =>
+  withTable(async (fixture) => {
+    const { world, left, right, a, b } = fixture;
+    const { timers } = world.machine('network');
+    a.storage.beforeTimestamp = () => pause(timers, 300);
+    b.storage.beforeTimestamp = () => pause(timers, 1500);
+    await left.query('LOCK TABLES t WRITE');
+    for (const { storage } of [a, b]) storage.beforeTimestamp = undefined;
+    const { done } = await waiting(fixture, right, 'INSERT INTO t VALUES (2, 2)');
+    await left.query('UNLOCK TABLES');
+    await world.settle(done);
   }));
