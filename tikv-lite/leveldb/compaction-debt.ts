@@ -20,7 +20,8 @@ const LEVELS_1_AND_2_TARGET_BYTES = 110 * MEGABYTE;
 type Ramp = readonly [from: number, to: number];
 const TABLES_RAMP: Ramp = [7, LEVEL_0_STOP_TABLES];
 const TIMES_TARGET_RAMP: Ramp = [1.5, LEVEL_0_STOP_TABLES / LEVEL_0_TARGET_TABLES];
-const PENDING_BYTES_RAMP: Ramp = [32 * MEGABYTE, 80 * MEGABYTE];
+/** The lowest rate applies well before 64 MB, at which the store stops all writes. */
+const PENDING_BYTES_RAMP: Ramp = [32 * MEGABYTE, 52 * MEGABYTE];
 
 const MAX_BYTES_PER_SECOND = 128 * MEGABYTE;
 const MIN_BYTES_PER_SECOND = MEGABYTE / 4;

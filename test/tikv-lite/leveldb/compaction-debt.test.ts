@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { type KeyRange, keyOf, MEGABYTE } from '../../../base/index.ts';
 import { compactionDebt, writeRateAt } from '../../../tikv-lite/leveldb/compaction-debt.ts';
 import { planCompactions } from '../../../tikv-lite/leveldb/compaction-plan.ts';
+import { MAX_ENGINE_PENDING_BYTES } from '../../../tikv-lite/raftstore/limits.ts';
 
 function debtOf(files: number, levelsMb: readonly number[], pendingMb = 0): number {
   const levels = levelsMb.map((mb) => ({ files, bytes: mb * MEGABYTE }));
@@ -24,7 +25,12 @@ test('the write rate falls with each table in level 0, and never reaches zero', 
 test('moving level 0 into level 1 pays no debt, and a lagging flush adds some', () => {
   assert.ok(debtOf(7, [224, 20, 200]) > 0);
   assert.equal(debtOf(0, [0, 244, 200]), debtOf(7, [224, 20, 200]));
-  assert.equal(debtOf(0, [0, 0, 0], 56), 0.5);
+  assert.equal(debtOf(0, [0, 0, 0], 42), 0.5);
+});
+
+test('a flush can lag for half a minute at the lowest rate before the store stops all writes', () => {
+  const lowestRate = writeRateAt(1)!;
+  assert.equal(debtOf(0, [0, 0, 0], (MAX_ENGINE_PENDING_BYTES - 30 * lowestRate) / MEGABYTE), 1);
 });
 
 test('ranges that share a table are compacted together, and only if they free enough', () => {

@@ -46,8 +46,11 @@ const METADATA_CACHE_SHARE = 3 / 4;
 /** The shares that remain for filters and for blocks if the indexes are large. */
 const MIN_CACHE_SHARE = 1 / 8;
 
-/** Each read takes an event-loop iteration, so one table at a time would be slower than a compaction on a busy server. */
-const PARALLEL_TABLES = 3;
+/**
+ * Each read takes an event-loop iteration. With fewer tables at a time, verification falls behind the compactions of a busy
+ * server, and a flush cannot release its memtable until verification has caught up.
+ */
+const PARALLEL_TABLES = 8;
 
 async function forEachTable<Table>(tables: readonly Table[], read: (table: Table) => Promise<void>): Promise<void> {
   for (let at = 0; at < tables.length; at += PARALLEL_TABLES)
