@@ -849,8 +849,13 @@ export interface Assignment {
   readonly value: Expression;
 }
 
+export interface ReturningClause {
+  /** The select list after RETURNING. It is absent if the statement has none. */
+  readonly returning?: readonly SelectItem[];
+}
+
 /** INSERT and REPLACE. INSERT … SET is represented as a column list with one row. */
-export interface Insert extends SourceSpan {
+export interface Insert extends SourceSpan, ReturningClause {
   readonly kind: 'insert';
   readonly hints: readonly Hint[];
   readonly replace: boolean;
@@ -878,7 +883,7 @@ export type InsertSource =
   | { readonly kind: 'query'; readonly query: QueryExpression };
 
 /** The clauses that UPDATE and DELETE have in common. */
-interface UpdateDeleteClauses extends SourceSpan {
+interface UpdateDeleteClauses extends SourceSpan, ReturningClause {
   readonly with: WithClause | undefined;
   readonly hints: readonly Hint[];
   readonly ignore: boolean;

@@ -10,6 +10,7 @@ import type {
   Insert,
   InsertSource,
   LoadData,
+  ReturningClause,
   TableName,
   TableReference,
   Update,
@@ -38,6 +39,7 @@ export class DmlParser extends QueryParser {
     this.accept('INTO');
     const table = this.tableName();
     const partitions = this.partitionList();
+    this.acceptsReturning = true;
     const { columns, source } = this.#parseColumnsAndSource();
     const rowAlias = this.is('AS') ? this.#parseRowAlias() : undefined;
     const onDuplicateKeyUpdate =
@@ -54,9 +56,15 @@ export class DmlParser extends QueryParser {
       source,
       rowAlias,
       onDuplicateKeyUpdate,
+      ...this.returningClause(),
       start,
       end: this.end,
     };
+  }
+
+  protected returningClause(): ReturningClause | undefined {
+    this.acceptsReturning = false;
+    return this.accept('RETURNING') ? { returning: this.selectItems() } : undefined;
   }
 
   #parseColumnsAndSource(): { readonly columns: ColumnReference[] | undefined; readonly source: InsertSource } {
@@ -107,7 +115,7 @@ export class DmlParser extends QueryParser {
     const tables = this.tableReferences();
     this.expect('SET');
     const assignments = this.assignments();
-    const tail = this.#parseWhereOrderLimit();
+    const tail = { ...this.#parseWhereOrderLimit(), ...this.returningClause() };
     return { kind: 'update', with: clause, hints, ignore, tables, assignments, ...tail, start, end: this.end };
   }
 
@@ -129,12 +137,14 @@ export class DmlParser extends QueryParser {
       if (this.accept('IGNORE')) ignore = true;
       else if (!this.acceptOneOf('LOW_PRIORITY', 'QUICK')) break;
     }
+    this.acceptsReturning = true;
     const { targets, from } = this.#parseDeleteTables();
     const tail =
       targets === undefined
         ? this.#parseWhereOrderLimit()
         : { where: this.#parseWhere(), orderBy: [], limit: undefined };
-    return { kind: 'delete', with: clause, hints, ignore, targets, from, ...tail, start, end: this.end };
+    const returning = this.returningClause();
+    return { kind: 'delete', with: clause, hints, ignore, targets, from, ...tail, ...returning, start, end: this.end };
   }
 
   /** Parses the three forms `FROM t`, `t1, t2 FROM refs` and `FROM t1, t2 USING refs`. */

@@ -47,7 +47,7 @@ function buildCharacterClasses(): Uint8Array {
 /** The effect of a keyword on the literals that follow it. */
 const KEYWORD_EFFECT = {
   none: 0,
-  /** SELECT, ORDER, GROUP: a select list or ordinals follow, so literals are part of the shape. */
+  /** SELECT, RETURNING, ORDER, GROUP: a select list or ordinals follow, so literals are part of the shape. */
   shape: 1,
   /** FROM, WHERE, LIMIT …: literals are parameters again. */
   values: 2,
@@ -60,13 +60,13 @@ const KEYWORD_EFFECT = {
 } as const;
 
 const KEYWORDS_BY_EFFECT: readonly (readonly [number, string])[] = [
-  [KEYWORD_EFFECT.shape, 'SELECT ORDER GROUP WINDOW'],
+  [KEYWORD_EFFECT.shape, 'SELECT ORDER GROUP WINDOW RETURNING'],
   [KEYWORD_EFFECT.values, 'FROM WHERE LIMIT HAVING ON SET'],
   [KEYWORD_EFFECT.keepNext, 'DATE TIME TIMESTAMP ESCAPE'],
   [
     KEYWORD_EFFECT.grouping,
     'IN VALUES VALUE AND OR XOR NOT BETWEEN LIKE DISTINCT ANY SOME ALL EXISTS JOIN BY WHEN THEN ELSE CASE DIV AS ROW ' +
-      'USING UNION EXCEPT INTERSECT TABLE REGEXP RLIKE IS OFFSET RETURNING',
+      'USING UNION EXCEPT INTERSECT TABLE REGEXP RLIKE IS OFFSET',
   ],
   [KEYWORD_EFFECT.refuse, 'OUTFILE DUMPFILE PROCEDURE'],
 ];

@@ -75,6 +75,8 @@ export const DEFAULT_FORMAT: DelimitedFileFormat = {
 export class QueryParser extends ExpressionParser {
   /** An INTO clause that appeared before FROM, until the enclosing query takes it. */
   #intoBeforeFrom: IntoClause | undefined;
+  /** The statement may end with a RETURNING clause. */
+  protected acceptsReturning = false;
 
   /* ------------------------------------------------------------------ query expressions */
 
@@ -190,7 +192,7 @@ export class QueryParser extends ExpressionParser {
   #parseSelect(start: number): Select {
     const hints = this.hints();
     const options = this.#parseSelectOptions();
-    const items = this.commaList(() => this.#parseSelectItem());
+    const items = this.selectItems();
     const into = this.is('INTO') ? this.#parseInto() : undefined;
     const hasFrom = this.accept('FROM');
     const from = hasFrom && !this.accept('DUAL') ? this.tableReferences() : [];
@@ -243,13 +245,17 @@ export class QueryParser extends ExpressionParser {
     return parseHints(text);
   }
 
+  protected selectItems(): SelectItem[] {
+    return this.commaList(() => this.#parseSelectItem());
+  }
+
   #parseSelectItem(): SelectItem {
     const wildcard = this.#parseWildcard();
     if (wildcard !== undefined) return wildcard;
     const firstToken = this.index;
     const expression = this.expression();
     const lastToken = this.index - 1;
-    const alias = this.selectAlias();
+    const alias = this.#startsReturning() ? undefined : this.selectAlias();
     const name =
       alias === undefined
         ? resultColumnName(expression, this.tokens, firstToken, lastToken, this.mode)
@@ -578,9 +584,22 @@ export class QueryParser extends ExpressionParser {
   /** FULL and QUALIFY are not reserved. They are keywords where an alias could not be followed by the next token. */
   #isAlias(): boolean {
     if (this.is('FULL')) return !this.peekIs(1, 'OUTER');
-    if (!this.is('QUALIFY')) return this.isIdentifier();
-    if (this.peekIs(1, 'LEFT') || this.peekIs(1, 'RIGHT')) return !this.peekIs(2, '(');
-    return this.peekType(1) === TOKEN.end || TOKENS_AFTER_ALIAS.some((symbol) => this.peekIs(1, symbol));
+    return this.is('QUALIFY') ? this.#mayFollowAlias(1) : this.isIdentifier() && !this.#startsReturning();
+  }
+
+  #mayFollowAlias(offset: number): boolean {
+    if (this.peekIs(offset, 'LEFT') || this.peekIs(offset, 'RIGHT')) return !this.peekIs(offset + 1, '(');
+    return this.peekType(offset) === TOKEN.end || TOKENS_AFTER_ALIAS.some((symbol) => this.peekIs(offset, symbol));
+  }
+
+  /** RETURNING is not reserved either. It remains an alias wherever the statement can continue after one. */
+  #startsReturning(): boolean {
+    if (!this.acceptsReturning || !this.is('RETURNING')) return false;
+    // The next word may begin a clause or be the name of a returned column.
+    if (this.peekIs(1, 'FULL')) return !this.peekIs(2, 'OUTER') && !this.peekIs(2, 'JOIN');
+    if (this.peekIs(1, 'TABLESAMPLE')) return !this.peekIs(2, '(') && !this.peekIs(3, '(');
+    if (this.peekIs(1, 'QUALIFY')) return this.#mayFollowAlias(2) || this.peekIs(2, 'AS');
+    return !this.peekIs(1, 'FROM') && !this.#mayFollowAlias(1);
   }
 
   /** Parses an optional PARTITION (p0, p1). */

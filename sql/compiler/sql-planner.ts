@@ -31,15 +31,16 @@ import { metadataLockedWrite } from '../execution/dml/guarded-write.ts';
 import { InsertPlan } from '../execution/dml/insert.ts';
 import { type LoadBatch, LoadPlan } from '../execution/dml/load-rows.ts';
 import { ReplayPlan, type ReplaySettings } from '../execution/dml/replay-plan.ts';
+import { type Write, withReturning } from '../execution/dml/returning.ts';
 import { FlashbackToTimestampPlan } from '../execution/dml/rewind-plan.ts';
 import { flashbackTargets } from '../execution/dml/rewind-target.ts';
 import { UpdatePlan } from '../execution/dml/update.ts';
 import { pointSelect } from '../execution/executor/point-select.ts';
 import { SelectPlan } from '../execution/executor/select-plan.ts';
 import { explainPlan } from '../execution/explain/explain.ts';
-import type { BindContext, PlanEnvironment } from '../planning/binder/bind-context.ts';
-import { bindInsert, bindLoad, type LoadOptions } from '../planning/binder/bind-insert.ts';
-import { bindDelete, bindUpdate } from '../planning/binder/bind-write.ts';
+import type { PlanEnvironment } from '../planning/binder/bind-context.ts';
+import { type BoundInsert, bindInsert, bindLoad, type LoadOptions } from '../planning/binder/bind-insert.ts';
+import { type BoundWrite, bindDelete, bindUpdate } from '../planning/binder/bind-write.ts';
 import { lockedTables } from '../planning/binder/prelocked-tables.ts';
 import {
   type PreparedPlan,
@@ -186,18 +187,23 @@ export class SqlPlanner implements StatementPlanner {
 
   /** `readsSnapshot` is for the statements that InnoDB lets read without locks under READ COMMITTED. */
   #metadataLockedWritePlan(
-    context: BindContext,
-    plan: Pick<ExecutablePlan, 'execute' | 'readsWholeTable' | 'usage'>,
-    targets: readonly WrittenTable[],
+    bound: BoundInsert | BoundWrite,
+    plan: Pick<ExecutablePlan, 'readsWholeTable' | 'usage'> & { readonly execute: Write },
     readsSnapshot = false,
   ): ExecutablePlan {
-    const execute: ExecutablePlan['execute'] = (statement) =>
-      writeAndStoreVectorFormats(
-        statement,
-        targets,
-        (table) => this.#catalogOf(table),
-        () => plan.execute(statement),
-      );
+    const { context, returning } = bound;
+    const [targets, prepared]: [readonly WrittenTable[], PreparedPlan] =
+      'targets' in bound ? [bound.targets, bound.plan] : [[bound], bound.initial];
+    const write: Write = targets.some(hasUndecidedFormat)
+      ? (statement, returned) =>
+          writeAndStoreVectorFormats(
+            statement,
+            targets,
+            (table) => this.#catalogOf(table),
+            () => plan.execute(statement, returned),
+          )
+      : (statement, returned) => plan.execute(statement, returned);
+    const execute = returning === undefined ? write : withReturning(write, returning, prepared);
     return metadataLockedWrite({
       locksReads: readsSnapshot ? 'above-read-committed' : 'always',
       catalog: this.catalog,
@@ -209,9 +215,8 @@ export class SqlPlanner implements StatementPlanner {
       needs: context.environment.needs,
       namedTables: context.namedTables,
       lockingReads: context.lockingReads,
-      plan: targets.some(hasUndecidedFormat)
-        ? { readsWholeTable: plan.readsWholeTable, usage: plan.usage, execute }
-        : plan,
+      columns: returning?.columns,
+      plan: { readsWholeTable: plan.readsWholeTable, usage: plan.usage, execute },
     });
   }
 
@@ -326,18 +331,18 @@ export class SqlPlanner implements StatementPlanner {
       case 'insert': {
         const bound = yield* bindInsert(statement, environment);
         const plan = yield* InsertPlan.of(bound, this.#catalogOf(bound.table));
-        return this.#metadataLockedWritePlan(bound.context, plan, [bound], bound.source !== undefined);
+        return this.#metadataLockedWritePlan(bound, plan, bound.source !== undefined);
       }
       case 'update': {
         const bound = yield* bindUpdate(statement, environment);
         const plan = new UpdatePlan(bound, (table) => this.#catalogOf(table));
         const isSingle = statement.tables.length === 1 && statement.tables[0]?.kind === 'table';
-        return withReplanCheck(this.#metadataLockedWritePlan(bound.context, plan, bound.targets, isSingle), values);
+        return withReplanCheck(this.#metadataLockedWritePlan(bound, plan, isSingle), values);
       }
       case 'delete': {
         const bound = yield* bindDelete(statement, environment);
         const plan = new DeletePlan(bound, (table) => this.#catalogOf(table));
-        return withReplanCheck(this.#metadataLockedWritePlan(bound.context, plan, bound.targets), values);
+        return withReplanCheck(this.#metadataLockedWritePlan(bound, plan), values);
       }
       case 'flashback-to-timestamp':
         return this.#planFlashback(statement, environment);
@@ -413,9 +418,7 @@ export class SqlPlanner implements StatementPlanner {
     request.needs.push(...this.requiredPrivilegesOf(statement, request.currentDatabase));
     const bound = bindLoad(statement, environment, { fieldType: batch.fieldType, ignore });
     const plan = new LoadPlan(bound, this.#catalogOf(bound.table));
-    return this.#metadataLockedWritePlan(bound.context, { execute: (context) => plan.execute(context, batch) }, [
-      bound,
-    ]);
+    return this.#metadataLockedWritePlan(bound, { execute: (context) => plan.execute(context, batch) });
   }
 
   loadThroughShadowTable(

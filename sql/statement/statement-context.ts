@@ -10,6 +10,7 @@ import type {
   Datum,
   EvaluationContext,
   Operator,
+  SpillableRowBuffer,
   SqlWarning,
   TableInfo,
   TypedValue,
@@ -184,8 +185,14 @@ export class SchemaChangedError extends Error {
   override readonly name = 'SchemaChangedError';
 }
 
+/** The result set of RETURNING. The session sends it once the statement has succeeded, and closes `rows` in any case. */
+export interface ReturnedResult {
+  readonly columns: readonly ResultColumn[];
+  readonly rows: SpillableRowBuffer;
+}
+
 export type StatementOutcome =
-  | { readonly kind: 'ok'; readonly result: OkResult }
+  | { readonly kind: 'ok'; readonly result: OkResult; readonly returned?: ReturnedResult }
   /** The session opens, drains and closes `source`, and writes its batches. */
   | { readonly kind: 'rows'; readonly columns: readonly ResultColumn[]; readonly source: Operator };
 

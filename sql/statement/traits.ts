@@ -5,7 +5,7 @@
  */
 
 import { sqlErrors } from '../../engine/index.ts';
-import type { CreateProgram, DdlStatement, SequenceStatement, Statement } from '../../parser/index.ts';
+import type { CreateProgram, DdlStatement, ReturningClause, SequenceStatement, Statement } from '../../parser/index.ts';
 
 export interface StatementTraits {
   /** 'plan' and 'ddl' statements go through the planner. A 'command' has a handler in `sql/session/commands`. */
@@ -65,6 +65,7 @@ const WRITES = { refusedInReadOnlyTransaction: true, refusedOnReadOnlyServer: tr
 const QUERY: StatementTraits = { ...ROW_RETURNING_COMMAND, runsAs: 'plan' };
 const QUERY_INTO: StatementTraits = { ...QUERY, returnsRows: false };
 const DML: StatementTraits = { ...DEFAULT_COMMAND_TRAITS, runsAs: 'plan', logged: 'rows' };
+const DML_RETURNING: StatementTraits = { ...DML, returnsRows: true };
 const BATCH: StatementTraits = { ...ROW_RETURNING_COMMAND, ...WRITES, refusedInFunctions: 'BATCH', logged: 'rows' };
 /** A command that changes accounts or other global objects. */
 const STATEMENT_LOGGED_CHANGE: StatementTraits = { ...COMMITTING, ...WRITES, logged: 'text' };
@@ -80,6 +81,10 @@ const DIAGNOSTICS: ReadonlySet<string> = new Set(['warnings', 'errors', 'warning
 /** The unimplemented commands that MySQL cannot prepare. */
 const UNPREPARABLE_COMMAND = /^(SHUTDOWN|RESTART|IMPORT|LOAD|CREATE SERVER)\b/;
 
+function dml({ returning }: ReturningClause): StatementTraits {
+  return returning === undefined ? DML : DML_RETURNING;
+}
+
 function tableDdl({ temporary }: { readonly temporary: boolean }): StatementTraits {
   return temporary ? TEMPORARY_DDL : DDL;
 }
@@ -90,7 +95,8 @@ function programDdl({ type }: Pick<CreateProgram, 'type'>): StatementTraits {
 
 function explain({ target }: StatementOf<'explain'>): StatementTraits {
   if (target.kind !== 'statement') return { ...ROW_RETURNING_COMMAND, isPreparable: false };
-  return traitsOf(target.statement) === DML ? { ...QUERY, ...WRITES } : QUERY;
+  const traits = traitsOf(target.statement);
+  return traits === DML || traits === DML_RETURNING ? { ...QUERY, ...WRITES } : QUERY;
 }
 
 function tableMaintenance({ operation, isLocal }: StatementOf<'table-maintenance'>): StatementTraits {
@@ -125,9 +131,9 @@ const TRAITS: {
 } = {
   // Rows
   query: ({ into }) => (into === undefined ? QUERY : QUERY_INTO),
-  insert: DML,
-  update: DML,
-  delete: DML,
+  insert: dml,
+  update: dml,
+  delete: dml,
   'flashback-to-timestamp': { ...DML, refusedInFunctions: 'FLASHBACK', runsUnderLockTables: false },
   'load-data': ({ importClauses }) =>
     importClauses?.options.some(({ name }) => name === 'create_table') === true ? LOAD_NEW_TABLE : LOAD,

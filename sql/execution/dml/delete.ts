@@ -8,7 +8,7 @@ import { type Batch, type Handle, type SpillableRowBuffer, SqlError } from '../.
 import type { BoundWrite } from '../../planning/binder/bind-write.ts';
 import { rowBinder } from '../../planning/binder/table-expression.ts';
 import { forEachLockingAhead, lockChildRows, MIN_ROWS_AHEAD, mayLockAhead } from '../../schema/table/lock-ahead.ts';
-import { RowChangers } from '../../schema/table/row-changer.ts';
+import { type RowChanger, RowChangers } from '../../schema/table/row-changer.ts';
 import type { StoredRow } from '../../schema/table/stored-row.ts';
 import { WriteSession } from '../../schema/table/write-session.ts';
 import type { StatementContext, StatementOutcome } from '../../statement/statement-context.ts';
@@ -26,6 +26,7 @@ import { planUsageOf } from '../executor/plan-usage.ts';
 import { readsWholeTable } from '../executor/select-plan.ts';
 import type { CatalogLookup } from './guarded-write.ts';
 import { isUnfilteredPointGet, mayPredictIntents, predictIntents } from './predicted-intents.ts';
+import type { ReturnedRows } from './returning.ts';
 import { eachBatch, mayChangeWhileRead, type Row, rowsOf, withBufferedRows } from './source-rows.ts';
 import { TargetRows } from './target-rows.ts';
 import { isIgnorable, okOutcome } from './write-outcome.ts';
@@ -38,6 +39,7 @@ interface TargetDeletion {
   readonly session: WriteSession;
   /** The rows that have already been deleted. */
   readonly seen: Set<Handle>;
+  readonly returned: ReturnedRows | undefined;
 }
 
 export class DeletePlan {
@@ -70,18 +72,23 @@ export class DeletePlan {
     this.#removesWhileReading = bound.targets.length === 1 && mayChangeWhileRead(plan, NO_COLUMNS);
   }
 
-  execute(statement: StatementContext): ValueOrPromise<StatementOutcome> {
-    return chain(this.#openExecution(statement), (context) => this.#readAndDelete(statement, context));
+  execute(statement: StatementContext, returned?: ReturnedRows): ValueOrPromise<StatementOutcome> {
+    return chain(this.#openExecution(statement), (context) => this.#readAndDelete(statement, context, returned));
   }
 
-  #readAndDelete(statement: StatementContext, context: ExecutionContext): ValueOrPromise<StatementOutcome> {
+  #readAndDelete(
+    statement: StatementContext,
+    context: ExecutionContext,
+    returned?: ReturnedRows,
+  ): ValueOrPromise<StatementOutcome> {
+    returned?.start(context);
     const session = new WriteSession(statement, context.evaluation, locksOf(context));
     const source = this.#createSourceOperator(context);
     const [target] = this.#targets;
     const writer = this.#hasPredictableIntents ? target?.changer.writer : undefined;
     if (writer !== undefined && mayPredictIntents(session, writer)) predictIntents(session, writer);
     if (!this.#removesWhileReading || target?.changer.hasNoSideEffects(session) !== true) {
-      return withBufferedRows(source, context.evaluation, (held) => this.#removeAll(held, session));
+      return withBufferedRows(source, context.evaluation, (held) => this.#removeAll(held, session, returned));
     }
     let affectedRows = 0;
     const removeBatch = (batch: Batch): ValueOrPromise<void> => {
@@ -89,7 +96,7 @@ export class DeletePlan {
         .map((row) => target.find(session, row))
         .filter((row) => row !== undefined);
       affectedRows += rows.length;
-      return target.changer.remove(session, rows);
+      return removeRows(target, session, rows, returned);
     };
     return chain(eachBatch(source, context.evaluation, removeBatch), () =>
       this.#buildOutcome(session, [[target, affectedRows]]),
@@ -107,10 +114,14 @@ export class DeletePlan {
   }
 
   /** Deletes the buffered rows from each target table in turn. */
-  async #removeAll(held: SpillableRowBuffer, session: WriteSession): Promise<StatementOutcome> {
+  async #removeAll(
+    held: SpillableRowBuffer,
+    session: WriteSession,
+    returned?: ReturnedRows,
+  ): Promise<StatementOutcome> {
     const removed: [TargetRows, number][] = [];
     for (const target of this.#targets) {
-      const deletion = { target, session, seen: new Set<Handle>() };
+      const deletion = { target, session, seen: new Set<Handle>(), returned };
       await target.changer.rowsAreLocked(session);
       const remove = target.changer.isWithoutChildren(session) ? this.#removeRows : this.#deleteParentRows;
       await eachBatch(held.reader(), session.evaluation, (batch) => remove(deletion, rowsOf(batch)));
@@ -119,7 +130,10 @@ export class DeletePlan {
     return this.#buildOutcome(session, removed);
   }
 
-  readonly #removeRows = ({ target, session, seen }: TargetDeletion, input: readonly Row[]): ValueOrPromise<void> => {
+  readonly #removeRows = (
+    { target, session, seen, returned }: TargetDeletion,
+    input: readonly Row[],
+  ): ValueOrPromise<void> => {
     const rows: StoredRow[] = [];
     for (const values of input) {
       const row = target.find(session, values);
@@ -127,7 +141,7 @@ export class DeletePlan {
       seen.add(row.handle);
       rows.push(row);
     }
-    return target.changer.remove(session, rows);
+    return removeRows(target, session, rows, returned);
   };
 
   /** Deletes parent rows one by one, because an earlier cascade may have removed a row, which is then not counted. */
@@ -147,9 +161,10 @@ export class DeletePlan {
     });
   };
 
-  async #deleteParentRow({ target, session, seen }: TargetDeletion, values: Row): Promise<void> {
+  async #deleteParentRow({ target, session, seen, returned }: TargetDeletion, values: Row): Promise<void> {
     const row = target.find(session, values);
     if (row === undefined || seen.has(row.handle)) return;
+    const result = returned && (await returned.evaluate(row.values));
     let mark = this.#boundDelete.ignore ? session.transaction.checkpoint() : undefined;
     const afterTriggers = (): void => {
       if (mark !== undefined) mark = session.transaction.checkpoint();
@@ -162,6 +177,31 @@ export class DeletePlan {
       session.transaction.rollbackTo(mark);
       if (error instanceof SqlError) session.evaluation.warnError(error);
     }
+    if (result !== undefined && seen.has(row.handle)) await returned?.append(result);
     await session.pause();
   }
+}
+
+function removeRows(
+  { changer }: TargetRows,
+  session: WriteSession,
+  rows: readonly StoredRow[],
+  returned: ReturnedRows | undefined,
+): ValueOrPromise<void> {
+  return returned === undefined ? changer.remove(session, rows) : returnAndRemove(changer, session, rows, returned);
+}
+
+/** As in MariaDB, RETURNING is evaluated just before its row is deleted. */
+async function returnAndRemove(
+  changer: RowChanger,
+  session: WriteSession,
+  rows: readonly StoredRow[],
+  returned: ReturnedRows,
+): Promise<void> {
+  for (const row of rows) {
+    const added = returned.add(row.values);
+    if (added !== undefined) await added;
+    if (returned.hasSubqueries) await changer.remove(session, [row]);
+  }
+  if (!returned.hasSubqueries) await changer.remove(session, rows);
 }

@@ -34,6 +34,8 @@ export interface MetadataLockedWriteOptions extends Pick<ExecutablePlan, 'cachea
   readonly locksReads?: ExecutablePlan['locksReads'];
   /** As in MySQL, row events may change a read-only database. */
   readonly isReplay?: boolean;
+  /** The result columns of RETURNING. */
+  readonly columns?: ExecutablePlan['columns'] | undefined;
   readonly plan: Pick<ExecutablePlan, 'execute' | 'readsWholeTable' | 'usage'>;
 }
 
@@ -85,7 +87,7 @@ export function metadataLockedWrite(options: MetadataLockedWriteOptions): Execut
     });
   };
   return {
-    columns: [],
+    columns: options.columns ?? [],
     isWrite: true,
     cacheable: options.cacheable,
     fixedSlots: options.fixedSlots,

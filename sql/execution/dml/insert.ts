@@ -15,6 +15,7 @@ import { planUsageOf } from '../executor/plan-usage.ts';
 import { RowSubqueries } from '../executor/row-subqueries.ts';
 import { callsStoredPrograms } from '../executor/select-plan.ts';
 import type { AssignedValue } from './assigned-value.ts';
+import type { ReturnedRows } from './returning.ts';
 import { type InsertRowSource, type InsertRun, RowInserter } from './row-inserter.ts';
 import { eachBatch, type Row, RowCoalescer, readsTable, rowsOf, withBufferedRows } from './source-rows.ts';
 import { okOutcome } from './write-outcome.ts';
@@ -63,13 +64,19 @@ export class InsertPlan {
     this.#openExecution = writeOpener(bound.initial.slotCount, initial, tableReads, undefined, readsByKeyLocks);
   }
 
-  execute(statement: StatementContext): ValueOrPromise<StatementOutcome> {
-    return chain(this.#openExecution(statement), (context) => this.#run(statement, context));
+  execute(statement: StatementContext, returned?: ReturnedRows): ValueOrPromise<StatementOutcome> {
+    return chain(this.#openExecution(statement), (context) => this.#run(statement, context, returned));
   }
 
-  #run(statement: StatementContext, context: ExecutionContext): ValueOrPromise<StatementOutcome> {
+  #run(
+    statement: StatementContext,
+    context: ExecutionContext,
+    returned?: ReturnedRows,
+  ): ValueOrPromise<StatementOutcome> {
     const evaluation = this.#boundInsert.ignore ? withIgnore(context.evaluation) : context.evaluation;
     const run = this.#inserter.begin(new WriteSession(statement, evaluation, locksOf(context)));
+    run.returned = returned;
+    returned?.start(withEvaluation(context, evaluation));
     if (!this.#rowSubqueries.isEmpty)
       run.evaluateSubquery = this.#rowSubqueries.evaluator(withEvaluation(context, evaluation));
     if (this.#boundInsert.rowCount > 0) this.#inserter.deferUniquenessCheck(run, this.#boundInsert.rowCount);

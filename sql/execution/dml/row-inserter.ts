@@ -60,6 +60,7 @@ import {
 } from './assigned-value.ts';
 import { type AutoIncrementSource, InsertIds } from './insert-ids.ts';
 import { mayPredictIntents } from './predicted-intents.ts';
+import type { ReturnedRows } from './returning.ts';
 import { isIgnorable } from './write-outcome.ts';
 
 /** The number of rows that are built before their keys are locked in one batch. */
@@ -99,6 +100,8 @@ export class InsertRun {
   claimsAtCommit = false;
   /** Set if some values are queries of their own. They may read the earlier rows, so each row is written at once. */
   evaluateSubquery: RowSubqueryEvaluator | undefined;
+  /** Receives each stored row if the statement has RETURNING. */
+  returned: ReturnedRows | undefined;
 
   /** `before` is the number of the statement's rows in earlier executions. */
   constructor(session: WriteSession, ids: InsertIds, before = 0) {
@@ -433,6 +436,8 @@ export class RowInserter {
       reportWarnings(warnings);
       const written = writer.put(run.session, row);
       if (written !== undefined) await written;
+      const returned = run.returned?.add(row.values);
+      if (returned !== undefined) await returned;
     }
     run.copied += locked;
     run.added += locked;
@@ -640,21 +645,26 @@ export class RowInserter {
   #write(run: InsertRun, row: NewRow, input: readonly Datum[] | undefined): ValueOrPromise<void> {
     if (run.claimsAtCommit) {
       const written = this.#rowChanger.writer.putWithDeferredCheck(run.session, row);
-      return isPromise(written) ? written.then(() => this.#countInserted(run)) : this.#countInserted(run);
+      return isPromise(written) ? written.then(() => this.#afterInsert(run, row)) : this.#afterInsert(run, row);
     }
     if (this.#hasHighestKey(row)) {
-      return chain(this.#rowChanger.insertLocked(run.session, row), () => this.#countInserted(run));
+      return chain(this.#rowChanger.insertLocked(run.session, row), () => this.#afterInsert(run, row));
     }
     if (this.#handlesDuplicates()) return this.#writeHandlingDuplicates(run, row, input);
     if (this.#boundInsert.rowCount === 1) this.#predictIntents(run.session, row);
     const pending = this.#rowChanger.insert(run.session, row);
-    return isPromise(pending) ? pending.then(() => this.#countInserted(run)) : this.#countInserted(run);
+    return isPromise(pending) ? pending.then(() => this.#afterInsert(run, row)) : this.#afterInsert(run, row);
   }
 
   #predictIntents(session: WriteSession, { entries }: NewRow): void {
     const { writer } = this.#rowChanger;
     if (mayPredictIntents(session, writer) && !writer.codec.hasUniqueIndex && this.#rowChanger.needsOnlyKeys(session))
       session.locks.intentsFor = () => entries.map(({ key }) => key);
+  }
+
+  #afterInsert(run: InsertRun, { values }: NewRow): ValueOrPromise<void> {
+    this.#countInserted(run);
+    return run.returned?.add(values);
   }
 
   #countInserted(run: InsertRun): void {
@@ -671,6 +681,7 @@ export class RowInserter {
     const afterTriggers = (): void => {
       if (mark !== undefined) mark = session.transaction.checkpoint();
     };
+    let stored: readonly Datum[] | undefined = row.values;
     try {
       const conflicts = await this.#rowChanger.writer.conflicts(session, row, {
         all: replace,
@@ -680,7 +691,8 @@ export class RowInserter {
       if (first === undefined) {
         await this.#rowChanger.insertLocked(session, row);
         this.#countInserted(run);
-      } else if (this.#onDuplicate.length > 0) await this.#updateExisting(run, first, row, input, afterTriggers);
+      } else if (this.#onDuplicate.length > 0)
+        stored = await this.#updateExisting(run, first, row, input, afterTriggers);
       else if (replace) await this.#replaceExisting(run, conflicts, row);
       else throw first.error();
     } catch (error) {
@@ -688,7 +700,10 @@ export class RowInserter {
       session.transaction.rollbackTo(mark);
       run.ids.rowRejected();
       if (error instanceof SqlError) session.evaluation.warnError(error);
+      return;
     }
+    // IGNORE does not skip a row because of an error in RETURNING.
+    if (run.returned !== undefined && stored !== undefined) await run.returned.add(stored);
   }
 
   async #replaceExisting(run: InsertRun, conflicts: readonly UniqueKeyConflict[], row: NewRow): Promise<void> {
@@ -723,16 +738,17 @@ export class RowInserter {
     this.#countInserted(run);
   }
 
+  /** Returns the row's values after the update, or undefined if it is gone. */
   async #updateExisting(
     run: InsertRun,
     conflict: UniqueKeyConflict,
     wanted: StoredRow,
     input: readonly Datum[] | undefined,
     afterTriggers: () => void,
-  ): Promise<void> {
+  ): Promise<readonly Datum[] | undefined> {
     const { session, records: number } = run;
     const before = await this.#rowChanger.writer.readConflict(session, conflict, session.locks.readsMore);
-    if (before === undefined) return;
+    if (before === undefined) return undefined;
     this.#rowChanger.checkPartition(session, before.values);
     const values = before.values.slice();
     const both = [...values, ...wanted.values, ...(input?.slice(this.#boundInsert.offsets.length) ?? [])];
@@ -761,10 +777,11 @@ export class RowInserter {
       afterTriggers,
     );
     run.ids.rowUpdatedInstead();
-    if (!isChanged) return;
+    if (!isChanged) return values;
     run.copied++;
     run.updated++;
     run.ids.existingRowChanged(values[this.#idOffset] ?? null);
+    return values;
   }
 }
 

@@ -41,6 +41,7 @@ import { readsWholeTable } from '../executor/select-plan.ts';
 import { type AssignedValue, assignedColumn, assignedValue, assignInOrder, isLargeJsonText } from './assigned-value.ts';
 import type { CatalogLookup } from './guarded-write.ts';
 import { isUnfilteredPointGet, mayPredictIntents, predictIntents } from './predicted-intents.ts';
+import type { ReturnedRows } from './returning.ts';
 import { allRows, eachBatch, mayChangeWhileRead, type Row, rowsOf, withBufferedRows } from './source-rows.ts';
 import { TargetRows } from './target-rows.ts';
 import { isIgnorable, okOutcome } from './write-outcome.ts';
@@ -111,11 +112,15 @@ export class UpdatePlan {
       this.#targets.length === 1 && target !== undefined && mayChangeWhileRead(plan, changedColumns(target));
   }
 
-  execute(statement: StatementContext): ValueOrPromise<StatementOutcome> {
-    return chain(this.#openExecution(statement), (context) => this.#readAndUpdate(statement, context));
+  execute(statement: StatementContext, returned?: ReturnedRows): ValueOrPromise<StatementOutcome> {
+    return chain(this.#openExecution(statement), (context) => this.#readAndUpdate(statement, context, returned));
   }
 
-  #readAndUpdate(statement: StatementContext, context: ExecutionContext): ValueOrPromise<StatementOutcome> {
+  #readAndUpdate(
+    statement: StatementContext,
+    context: ExecutionContext,
+    returned?: ReturnedRows,
+  ): ValueOrPromise<StatementOutcome> {
     const evaluation = this.#boundUpdate.ignore ? withIgnore(context.evaluation) : context.evaluation;
     const session = new WriteSession(statement, evaluation, locksOf(context));
     for (const { rows, assigned } of this.#targets)
@@ -125,8 +130,10 @@ export class UpdatePlan {
     const evaluateSubquery = this.#rowSubqueries.isEmpty
       ? undefined
       : this.#rowSubqueries.evaluator(execution, positionsOf(this.#boundUpdate.plan.plan.columns));
+    returned?.start(execution);
     const run: UpdateExecution = {
       session,
+      returned,
       evaluateSubquery,
       idChanges,
       matched: 0,
@@ -254,7 +261,13 @@ export class UpdatePlan {
     return run.session.pause(this.#hasExpensiveCall);
   }
 
-  #updateOne(run: UpdateExecution, target: UpdateTarget, input: Row, number: number): ValueOrPromise<boolean> {
+  /** Returns whether the row has changed, or undefined if IGNORE has skipped it. */
+  #updateOne(
+    run: UpdateExecution,
+    target: UpdateTarget,
+    input: Row,
+    number: number,
+  ): ValueOrPromise<boolean | undefined> {
     const { session } = run;
     const row = target.rows.find(session, input);
     if (row === undefined) return false;
@@ -271,9 +284,11 @@ export class UpdatePlan {
     const changed = this.#boundUpdate.ignore
       ? this.#updateIgnoringErrors(run, target, input, row, values, number)
       : this.#updateRow(run, target, input, row, values, number);
-    if (!this.#isVisibleToLaterTargets(target)) return changed;
+    const { returned } = run;
+    if (returned === undefined && !this.#isVisibleToLaterTargets(target)) return changed;
     return chain(changed, (isChanged) => {
-      target.rows.copyIntoPlanRow(input, values);
+      if (returned === undefined) target.rows.copyIntoPlanRow(input, values);
+      else if (isChanged !== undefined) return chain(returned.add(values), () => isChanged);
       return isChanged;
     });
   }
@@ -290,7 +305,7 @@ export class UpdatePlan {
     row: StoredRow,
     values: Datum[],
     number: number,
-  ): Promise<boolean> {
+  ): Promise<boolean | undefined> {
     const { session } = run;
     let mark = session.transaction.checkpoint();
     const afterTriggers = (): void => {
@@ -303,7 +318,7 @@ export class UpdatePlan {
       session.transaction.rollbackTo(mark);
       for (const [offset, value] of row.values.entries()) values[offset] = value;
       if (error instanceof SqlError) session.evaluation.warnError(error);
-      return false;
+      return undefined;
     }
   }
 
@@ -399,6 +414,7 @@ function changedColumns({ rows, assigned }: UpdateTarget): ReadonlySet<number> {
 interface UpdateExecution {
   readonly session: WriteSession;
   readonly evaluateSubquery: RowSubqueryEvaluator | undefined;
+  readonly returned: ReturnedRows | undefined;
   readonly idChanges: number;
   /** The number of rows in earlier batches. */
   before: number;

@@ -20,6 +20,7 @@ import { type BindContext, type PlanEnvironment, privilegeTargetOf } from './bin
 import { type DefaultAndValuesResolver, ExpressionBinder } from './bind-expression.ts';
 import { bareLiteralTypes } from './bind-literal.ts';
 import { bindLiteralLists } from './bind-literal-lists.ts';
+import { type BoundReturning, bindInsertReturning } from './bind-returning.ts';
 import { newBlock } from './block.ts';
 import { columnDefault } from './column-default.ts';
 import { type InsertTarget, insertTarget, requireBaseTablePrivileges, type WriteTarget } from './insert-target.ts';
@@ -73,6 +74,7 @@ export interface BoundInsert extends WriteTarget, Pick<InsertTarget, 'viewChecks
   readonly onDuplicate: readonly BoundAssignment[];
   /** The slots of the uncorrelated subqueries in `onDuplicate` that run once, when they are first needed. */
   readonly atFirstDuplicate?: readonly number[];
+  readonly returning?: BoundReturning | undefined;
   /** The plan that holds the initial subqueries of the row expressions. */
   readonly initial: PreparedPlan;
   readonly context: BindContext;
@@ -117,7 +119,7 @@ export function* bindInsert(node: ast.Insert, environment: PlanEnvironment): Ste
     named: { table: node.table, alias: undefined },
     targets: [{ database, table }],
   } as const;
-  const expressions = [source.kind === 'rows' ? source.rows : [], node.onDuplicateKeyUpdate];
+  const expressions = [source.kind === 'rows' ? source.rows : [], node.onDuplicateKeyUpdate, node.returning];
   checkTargetNotRead(expressions, write, environment);
   context.reserveUids(2 * table.columns.length + read.columns.length);
   context.growingTable = table;
@@ -131,6 +133,7 @@ export function* bindInsert(node: ast.Insert, environment: PlanEnvironment): Ste
     return bound;
   });
   const atFirstDuplicate = deferSubqueriesReadingTable(context, earlierSubqueries, table);
+  const returning = node.returning && bindInsertReturning(context, node.returning, target);
   requireBaseTablePrivileges(target, offsets, {
     replace: node.replace,
     changed: onDuplicate.map(({ offset }) => offset),
@@ -150,6 +153,7 @@ export function* bindInsert(node: ast.Insert, environment: PlanEnvironment): Ste
     sets: [],
     onDuplicate,
     atFirstDuplicate,
+    returning,
     viewChecks: target.viewChecks,
     partitions: target.partitions,
     initial: planned,

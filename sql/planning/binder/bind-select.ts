@@ -77,7 +77,7 @@ export function bindSelect(
   }
 
   const clauses = { ...base, aggregates, windows };
-  const items = bindSelectList(block, node, new ExpressionBinder({ ...clauses, fixLiterals: true }));
+  const items = bindSelectList(block, node.items, new ExpressionBinder({ ...clauses, fixLiterals: true }));
   const groupBy = bindGroupBy(context, node, items, { ...clauses, applies: stages.group });
   if (node.windows.length > 0) checkNamedWindows(windows);
   const having = bindHaving(node, items, groupBy, { ...clauses, clause: 'having clause', applies: stages.having });
@@ -148,11 +148,15 @@ function isDistinctByGroups(node: ast.Select, items: readonly SelectItem[], grou
 
 /* ------------------------------------------------------------------ select list */
 
-function bindSelectList(block: QueryBlock, node: ast.Select, binder: ExpressionBinder): readonly SelectItem[] {
+export function bindSelectList(
+  block: QueryBlock,
+  list: readonly ast.SelectItem[],
+  binder: ExpressionBinder,
+): readonly SelectItem[] {
   const items: SelectItem[] = [];
-  for (const [i, item] of node.items.entries()) {
-    block.aliases.setUnboundItems(node.items, i);
-    const bound = item.kind === 'wildcard' ? expandWildcard(binder, node, item) : [bindSelectItem(block, item, binder)];
+  for (const [i, item] of list.entries()) {
+    block.aliases.setUnboundItems(list, i);
+    const bound = item.kind === 'wildcard' ? expandWildcard(binder, item) : [bindSelectItem(block, item, binder)];
     const isComputed = item.kind === 'expression' && item.expression.kind !== 'column';
     for (const { name, expression } of bound) block.aliases.add(name, expression, isComputed);
     items.push(...bound);
@@ -165,9 +169,9 @@ function bindSelectList(block: QueryBlock, node: ast.Select, binder: ExpressionB
   return items;
 }
 
-function expandWildcard(binder: ExpressionBinder, node: ast.Select, item: ast.SelectWildcard): SelectItem[] {
+function expandWildcard(binder: ExpressionBinder, item: ast.SelectWildcard): SelectItem[] {
   const { context, block } = binder;
-  if (node.from.length === 0) throw sqlErrors.noTablesUsed();
+  if (block.scope.relations.length === 0) throw sqlErrors.noTablesUsed();
   const columns = block.scope.expand(item.schema?.name, item.table?.name);
   if (columns === undefined) throw sqlErrors.badTable(item.table?.name ?? '');
   for (const column of columns) context.requireColumnAccess(column, 'SELECT', true);

@@ -11,7 +11,7 @@ import { partitionFunction } from '../../schema/partition/partition-function.ts'
 import type { ViewCondition } from '../../schema/table/view-check.ts';
 import { requireColumnPrivilege } from '../../statement/required-privileges.ts';
 import { ColumnResolver } from '../optimizer/resolve.ts';
-import { argumentsOf, isExecutionConstant, readsAnyColumn, uidsOf } from '../plan/expressions.ts';
+import { argumentsOf, columnUidsOfAll, isExecutionConstant, readsAnyColumn, uidsOf } from '../plan/expressions.ts';
 import type { DataSource, LogicalPlan, PlanColumn, RowLock, SortItem } from '../plan/logical-plan.ts';
 import { applyPending, keepColumns, type PendingApply, pinnedSelect, select, sort } from '../plan/plan-builders.ts';
 import { mapChildren } from '../plan/plan-walk.ts';
@@ -23,6 +23,7 @@ import { defaultAndValuesResolver } from './bind-insert.ts';
 import { bindLimit } from './bind-limit.ts';
 import { bindLiteralLists } from './bind-literal-lists.ts';
 import { bindWith } from './bind-query.ts';
+import { type BoundReturning, bindWriteReturning } from './bind-returning.ts';
 import { newBlock, type QueryBlock } from './block.ts';
 import {
   dependentColumnIds,
@@ -67,6 +68,7 @@ export interface BoundWrite {
   readonly targets: readonly BoundTarget[];
   readonly plan: PreparedPlan;
   readonly ignore: boolean;
+  readonly returning: BoundReturning | undefined;
   readonly context: BindContext;
 }
 
@@ -212,6 +214,7 @@ export function* bindUpdate(node: ast.Update, environment: PlanEnvironment): Ste
   const isSingle = node.tables.length === 1 && node.tables[0]?.kind === 'table';
   if (!isSingle && node.limit !== undefined) throw sqlErrors.wrongUsage('UPDATE', 'LIMIT');
   if (!isSingle && node.orderBy.length > 0) throw sqlErrors.wrongUsage('UPDATE', 'ORDER BY');
+  if (!isSingle && node.returning !== undefined) throw sqlErrors.wrongUsage('multiple-table UPDATE', 'RETURNING');
   const source = yield* bindSource(environment, node);
   const targets: DataSource[] = [];
   const tableIds = sourceTables(source).map(({ table }) => table.id);
@@ -250,10 +253,11 @@ export function* bindUpdate(node: ast.Update, environment: PlanEnvironment): Ste
   checkJoinViews(source, targets);
   const order = sourceTables(source);
   targets.sort((a, b) => order.indexOf(a) - order.indexOf(b));
-  const read = [node.where, node.assignments, node.orderBy];
+  const read = [node.where, node.assignments, node.orderBy, node.returning];
   checkTargetNotRead(read, { operation: 'UPDATE', named: findTableReference(node.tables), targets }, environment);
   checkSafeUpdate(source.context, source.plan, targets, node.limit !== undefined);
   const plan = withOrder(source, node, applyPending(source.plan, subqueries));
+  const returning = node.returning && bindWriteReturning(source, node.returning, targets[0] as DataSource);
   const prepared = yield* finishWritePlan(source, plan, targets, () => true, reads, UPDATE_LOCK);
   const resolver = new ColumnResolver(prepared.plan.columns, new Map());
   return {
@@ -263,6 +267,7 @@ export function* bindUpdate(node: ast.Update, environment: PlanEnvironment): Ste
     })),
     plan: prepared,
     ignore: node.ignore,
+    returning,
     context: source.context,
     assignments: assignments.map(({ target, offset, value }) => ({
       target: targets.indexOf(target),
@@ -348,21 +353,27 @@ function checkSelfJoinKeyUpdate(targets: readonly DataSource[], assignments: rea
 /* ------------------------------------------------------------------ DELETE */
 
 export function* bindDelete(node: ast.Delete, environment: PlanEnvironment): Steps<BoundWrite> {
+  if (node.targets !== undefined && node.returning !== undefined)
+    throw sqlErrors.wrongUsage('multiple-table DELETE', 'RETURNING');
   const source = yield* bindSource(environment, node);
   const targets = node.targets === undefined ? [singleDeleteTarget(source, node)] : namedTargets(source, node.targets);
   const named = findTableReference(node.from, node.targets?.[0]?.name.name);
-  checkTargetNotRead([node.where, node.orderBy], { operation: 'DELETE', named, targets }, environment);
+  checkTargetNotRead([node.where, node.orderBy, node.returning], { operation: 'DELETE', named, targets }, environment);
   checkSafeUpdate(source.context, source.plan, targets, node.limit !== undefined);
   const plan = withOrder(source, node, source.plan);
+  const returning = node.returning && bindWriteReturning(source, node.returning, targets[0] as DataSource);
+  const returned = columnUidsOfAll(returning?.inputs ?? []);
   // Triggers see the whole row.
   const isNeeded: typeof isKeyColumn = (target, offset) =>
     isKeyColumn(target, offset) ||
+    returned.has(offset) ||
     environment.catalog.triggersOf(target.table).some(({ trigger }) => trigger?.event === 'DELETE');
   const prepared = yield* finishWritePlan(source, plan, targets, isNeeded, [], DELETE_LOCK);
   return {
     targets: targets.map((target) => targetOf(target, prepared.plan.columns)),
     plan: prepared,
     ignore: node.ignore,
+    returning,
     context: source.context,
   };
 }

@@ -28,6 +28,7 @@ export interface InsertTarget extends WriteTarget {
   readonly partitions: readonly number[] | undefined;
   /** The privileges that the view's definition requires. The definer must also be allowed to write the base table. */
   readonly below?: PrivilegeRequirement[];
+  readonly isJoinView?: boolean;
 }
 
 /**
@@ -115,6 +116,7 @@ function viewTarget(
     viewChecks: viewChecks(merged, target),
     partitions: target.partitions,
     below: merged.needs,
+    isJoinView: merged.isJoin || merged.tables.length > 1,
   };
 }
 

@@ -55,7 +55,9 @@ export class QueryResult implements ResultWriter {
     });
   }
 
-  end(): void {}
+  end(_warnings: number, _moreResults: boolean, written?: OkResult): void {
+    if (written !== undefined) this.ok(written);
+  }
 
   /** Marks the statement as finished. */
   markFinished(error?: unknown): void {
@@ -107,8 +109,9 @@ export class QueryResult implements ResultWriter {
     return this.#columns ?? [];
   }
 
-  /** Waits for the statement to finish. Rejects with its error. */
+  /** Waits for the statement to finish, and discards its rows. Rejects with its error. */
   async affectedRows(): Promise<number> {
+    await this.close();
     while (this.#outcome === undefined) await this.#waitForStateChange();
     if (this.#outcome.error !== undefined) throw this.#outcome.error;
     return this.#affectedRows;

@@ -37,7 +37,8 @@ export interface ResultWriter {
   columns(columns: readonly ResultColumn[], moreResults: boolean): void;
   /** Returns a promise under backpressure. The caller must await it before the next call. */
   rows(batch: Batch): ValueOrPromise<void>;
-  end(warnings: number, moreResults: boolean): void;
+  /** `written` has the counts of a statement with RETURNING. The MySQL protocol has no place for them. */
+  end(warnings: number, moreResults: boolean, written?: OkResult): void;
   /** The protocol in which `rows` also accepts `EncodedRows`. If absent, it accepts only values. */
   readonly rowFormat?: RowFormat | undefined;
 }

@@ -43,7 +43,7 @@ export const insertPrivileges: PrivilegeRule<Insert> = (statement, database) => 
   if (statement.replace) privileges.push('DELETE');
   return [
     ...storedTablePrivileges([statement.table], database, ...privileges),
-    ...readPrivileges([statement.source, statement.onDuplicateKeyUpdate], database),
+    ...readPrivileges([statement.source, statement.onDuplicateKeyUpdate, statement.returning], database),
   ];
 };
 
@@ -55,7 +55,7 @@ export const loadDataPrivileges: PrivilegeRule<LoadData> = ({ table, duplicates,
 
 /** A multi-table UPDATE requires SELECT or UPDATE on each table. The binder adds UPDATE for the assigned columns. */
 export const updatePrivileges: PrivilegeRule<Update> = (
-  { with: ctes, tables, where, assignments, orderBy },
+  { with: ctes, tables, where, assignments, orderBy, returning },
   database,
 ) => {
   const named = joinedBaseTables(tables, ctes);
@@ -69,7 +69,10 @@ export const updatePrivileges: PrivilegeRule<Update> = (
       }));
   const own = new Set(named);
   const others = tables.map((reference) => withoutHandledTables(reference, own));
-  return [...targets, ...readPrivileges({ with: ctes, from: others, where, assignments, orderBy }, database)];
+  return [
+    ...targets,
+    ...readPrivileges({ with: ctes, from: others, where, assignments, orderBy, returning }, database),
+  ];
 };
 
 /** Returns a table reference without the tables that were already handled. */
@@ -80,10 +83,13 @@ function withoutHandledTables(reference: TableReference, known: ReadonlySet<Base
 }
 
 /** The planner adds DELETE on the targets of a multiple-table DELETE, which may be aliases. */
-export const deletePrivileges: PrivilegeRule<Delete> = ({ with: ctes, targets, from, where, orderBy }, database) => {
+export const deletePrivileges: PrivilegeRule<Delete> = (
+  { with: ctes, targets, from, where, orderBy, returning },
+  database,
+) => {
   if (targets !== undefined) return readPrivileges({ with: ctes, from, where }, database);
   return [
     ...storedTablePrivileges(namesOf(joinedBaseTables(from, ctes)), database, 'DELETE'),
-    ...readPrivileges({ with: ctes, where, orderBy }, database),
+    ...readPrivileges({ with: ctes, where, orderBy, returning }, database),
   ];
 };

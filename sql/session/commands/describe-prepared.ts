@@ -50,7 +50,8 @@ function describe(
   return chain(plan, (ready) => {
     const { needs, dependencies } = ready;
     session.access.check(needs);
-    const columns = statement.kind === 'query' && !hasInto(statement) ? ready.columns : [];
+    const returnsRows = statement.kind === 'query' ? !hasInto(statement) : 'returning' in statement;
+    const columns = returnsRows ? ready.columns : [];
     const description = { dependencies, parameterTypes: types, columns, needs };
     const isForAll = ready.cacheable && request.fitsKey() && session.state.warningCount === 0;
     if (text.key !== undefined && isForAll) text.description = description;

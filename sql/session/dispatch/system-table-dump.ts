@@ -180,7 +180,7 @@ export function loadsSystemTable(session: Session, statement: Statement): boolea
     case 'alter-table':
       return isSystemTable(statement.table);
     case 'insert':
-      return isSystemTable(statement.table) && statement.source.kind === 'rows';
+      return isSystemTable(statement.table) && statement.source.kind === 'rows' && statement.returning === undefined;
     default:
       return false;
   }

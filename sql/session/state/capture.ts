@@ -23,7 +23,9 @@ export class CapturingWriter implements ResultWriter {
     }
   }
 
-  end(): void {}
+  end(_warnings: number, _moreResults: boolean, written?: OkResult): void {
+    if (written !== undefined) this.ok(written);
+  }
 }
 
 export const DISCARDING_WRITER: ResultWriter = {

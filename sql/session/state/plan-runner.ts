@@ -15,8 +15,10 @@ import {
 import { DeadlockError, TransactionError } from '../../../tikv-lite/index.ts';
 import { lockTables } from '../../execution/executor/table-guard.ts';
 import { FIRST_TEMPORARY_ID } from '../../schema/catalog/temporary-ids.ts';
+import type { OkResult } from '../../statement/result.ts';
 import {
   type ExecutablePlan,
+  type ReturnedResult,
   SchemaChangedError,
   type StatementKind,
   type StatementOutcome,
@@ -266,6 +268,7 @@ export class PlanRunner {
     answer: ResultDestination,
   ): ValueOrPromise<void> {
     if (outcome.kind === 'ok') {
+      if (outcome.returned !== undefined) return this.#deliverReturned(run, outcome.result, outcome.returned, answer);
       const finished = this.#session.transaction.finishStatement();
       if (isPromise(finished)) return finished.then(() => this.#deliverOk(outcome, answer));
       return this.#deliverOk(outcome, answer);
@@ -301,6 +304,27 @@ export class PlanRunner {
   #deliverOk(outcome: StatementOutcome & { readonly kind: 'ok' }, answer: ResultDestination): void {
     this.#session.state.rowCount = outcome.result.affectedRows;
     answer.writer.ok({ ...outcome.result, warnings: this.#session.state.warningCount }, answer.more);
+  }
+
+  /** The commit may fail or make the statement run again, so the rows of RETURNING are sent after it. */
+  async #deliverReturned(
+    run: StatementRun,
+    result: OkResult,
+    { columns, rows }: ReturnedResult,
+    { writer, more }: ResultDestination,
+  ): Promise<void> {
+    const { state, transaction } = this.#session;
+    const pause = () => run.yieldIfDue();
+    try {
+      await transaction.finishStatement();
+      writer.columns(columns, more);
+      run.hasSentColumns = true;
+      await drain(rows.reader(), (batch) => withJsonFormatted(batch, (ready) => writer.rows(ready), pause), pause);
+    } finally {
+      await rows.close();
+    }
+    state.rowCount = result.affectedRows;
+    writer.end(state.warningCount, more, { ...result, warnings: state.warningCount });
   }
 
   #endResultSet(count: number, answer: ResultDestination): ValueOrPromise<void> {

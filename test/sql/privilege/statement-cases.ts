@@ -237,6 +237,14 @@ const ROWS: readonly StatementCase[] = [
     refusal: onTable('SELECT', 'v'),
   },
   {
+    kind: 'delete',
+    sql: 'DELETE FROM d.t RETURNING b',
+    usesTemporary: true,
+    needs: ['DELETE ON d.t', 'SELECT (b) ON d.t'],
+    refusal: onTable('DELETE', 't'),
+    onlyHere: true,
+  },
+  {
     kind: 'batch',
     sql: 'BATCH LIMIT 2 DELETE FROM d.t',
     usesTemporary: true,

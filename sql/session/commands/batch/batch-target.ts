@@ -127,6 +127,7 @@ export function batchTarget(
 }
 
 function selectionOf(statement: Dml): RowSelection {
+  if (statement.returning !== undefined) throw sqlErrors.invalidBatch('does not support RETURNING');
   if (nodesOfKind(statement, 'table').some(({ asOf }) => asOf !== undefined))
     throw sqlErrors.invalidBatch('does not support AS OF TIMESTAMP');
   if (statement.kind === 'insert') return selectOf(statement);
