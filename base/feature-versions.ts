@@ -118,6 +118,8 @@ export const FEATURES = {
   'logged-row-updates': 28,
   /** Global indexes may have entries of removed partitions, which readers and writers ignore. */
   'leftover-entries': 28,
+  /** The bodies of procedures and events may have RETURNING clauses. */
+  'returning-in-programs': 29,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

@@ -3,7 +3,7 @@
  * comments. Syntax that MySQL 8.0 does not have (TiDB's and MariaDB's extensions) is taken out by default.
  */
 
-import { binaryToText } from '../engine/index.ts';
+import { binaryToText, sqlErrors } from '../engine/index.ts';
 import { type Clause, type ClauseKey, isInTidbComment } from './definition-parser.ts';
 import { tokenize } from './lexer.ts';
 import { sourceOf } from './source.ts';
@@ -71,21 +71,35 @@ export class DdlTextEditor {
     }
   }
 
-  /** Moves clauses into comments that Shoal executes and MySQL skips. */
+  /** Moves clauses into comments that Shoal executes and MySQL skips. Throws 1235 if one would end its comment. */
   hideFromMysql(key: ClauseKey): void {
     const { source, starts, ends } = this.#tokens;
     for (const { from, to } of this.#find(key)) {
-      const start = starts[from] ?? 0;
-      if (isInTidbComment(source, start)) continue;
       let words = '';
       for (let i = from; i < to; i++) {
         this.#omittedTokens.add(i);
         words += (i > from && starts[i] !== ends[i - 1] ? ' ' : '') + source.slice(starts[i], ends[i]);
       }
+      if (words.includes('*/'))
+        throw sqlErrors.notSupportedYet(`*/ in the ${String(key).toUpperCase()} clause of a stored program`);
       // Executable comments do not nest, and mysqldump puts the body of an event into one.
-      const isNested = source.lastIndexOf('/*!', start) > source.lastIndexOf('*/', start);
-      this.#insertedTextByToken.set(to - 1, isNested ? `*/ /*T! ${words} */ /*! ` : `/*T! ${words} */`);
+      const open = this.#commentOpenAt(starts[to - 1] ?? 0);
+      const hidden = open === 'shoal' ? words : `/*T! ${words} */`;
+      this.#insertedTextByToken.set(to - 1, open === 'mysql' ? `*/ ${hidden} /*! ` : hidden);
     }
+  }
+
+  /** Returns the kind of the innermost executable comment at an offset. Strings may only look like such comments. */
+  #commentOpenAt(at: number): 'mysql' | 'shoal' | undefined {
+    const { source, removed } = this.#tokens;
+    let open: ('mysql' | 'shoal')[] = [];
+    for (let i = 0; (removed[i] ?? at) < at; i += 2) {
+      const marker = source.slice(removed[i], removed[i + 1]);
+      if (marker === '*/') open.pop();
+      else if (marker.startsWith('/*T!')) open = [...open.slice(-1), 'shoal'];
+      else if (!marker.endsWith('*/')) open = ['mysql'];
+    }
+    return open.at(-1);
   }
 
   /** Inserts actions before the remaining ones of an ALTER TABLE. Call it after all other edits. */

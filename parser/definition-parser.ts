@@ -1,6 +1,6 @@
 /** Parses the parts of a table definition: columns, keys, constraints, table options and partitions. */
 
-import type { DataType, Expression, Identifier } from './ast.ts';
+import type { DataType, Expression, Identifier, ReturningClause } from './ast.ts';
 import type {
   CheckConstraint,
   ColumnDefinition,
@@ -74,6 +74,7 @@ export type ClauseKey =
   | 'altered-table'
   | 'algorithm'
   | 'batch'
+  | 'returning'
   | 'lock'
   | 'encryption'
   | 'read-only'
@@ -114,6 +115,13 @@ export class DefinitionParser extends DmlParser {
 
   protected override takeIdentifier(): Identifier {
     return this.recordClause(this.index, super.takeIdentifier());
+  }
+
+  protected override returningClause(): ReturningClause | undefined {
+    const from = this.index;
+    const clause = super.returningClause();
+    this.recordClause(from, 'returning');
+    return clause;
   }
 
   protected override vectorDimension(clause?: 'vector-type' | 'vector-cast'): number | undefined {

@@ -36,19 +36,24 @@ export function logEventDefinition({ job, statement }: DdlContext, event: EventI
     fix(schedule.starts, localTimeText(event.starts ?? 0, timeZone));
     fix(schedule.ends, localTimeText(event.ends ?? 0, timeZone));
   }
-  editor.commentOutVectorTypes();
-  editor.hideFromMysql('batch');
+  hideExtensions(editor);
   const invoker = node.kind === 'alter-program' ? definer : undefined;
   if (editor.isEdited || invoker !== undefined)
     job.setBinlogRewrite({ statements: [editor.isEdited ? editor.toString() : job.query], invoker });
 }
 
-/** Returns the definition of a stored program with VECTOR types and BATCH clauses in the form that MySQL 8.0 accepts. */
-export function programForReplicas(text: string, mode: ast.ParserMode): string {
-  if (!/vector|batch/i.test(text)) return text;
-  const editor = new DdlTextEditor(text, mode, { keepsExtensions: true });
-  editor.commentOutVectorTypes();
+function hideExtensions(editor: DdlTextEditor): void {
   editor.hideFromMysql('batch');
+  editor.hideFromMysql('returning');
+  // This comes last, because it skips the types inside the hidden clauses.
+  editor.commentOutVectorTypes();
+}
+
+/** Returns the definition of a stored program with VECTOR types, BATCH and RETURNING in the form that MySQL 8.0 accepts. */
+export function programForReplicas(text: string, mode: ast.ParserMode): string {
+  if (!/vector|batch|returning/i.test(text)) return text;
+  const editor = new DdlTextEditor(text, mode, { keepsExtensions: true });
+  hideExtensions(editor);
   return editor.isEdited ? editor.toString() : text;
 }
 
