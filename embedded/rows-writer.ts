@@ -54,7 +54,9 @@ export class RowsWriter implements ResultWriter {
     return value === null ? null : this.#valueConverters[column]?.(value);
   }
 
-  end(): void {}
+  end(_warnings: number, _moreResults: boolean, written?: OkResult): void {
+    if (written !== undefined) this.ok(written);
+  }
 
   result<Row>(): Result<Row> {
     const { affectedRows = 0, lastInsertId = 0 } = this.#ok ?? {};

@@ -100,3 +100,15 @@ test('a query with parameters follows USE, although its prepared statement is ca
   deepEqual(await current(), [{ name: 'mysql' }]);
   await db.run('USE test');
 });
+
+test('a statement with RETURNING has rows, affectedRows and insertId', async () => {
+  await db.run('CREATE TABLE ticket (id INT AUTO_INCREMENT PRIMARY KEY, title TEXT)');
+  const { rows, affectedRows, insertId } = await db.query("INSERT INTO ticket (title) VALUES (?), ('b') RETURNING *", [
+    'a',
+  ]);
+  deepEqual(rows, [
+    { id: 1, title: 'a' },
+    { id: 2, title: 'b' },
+  ]);
+  deepEqual([affectedRows, insertId], [2, 1]);
+});
