@@ -108,8 +108,13 @@ function bindReturning(
   const binder = new ExpressionBinder({ context, block, clause: 'field list', applies, fixLiterals: true });
   const selected = bindSelectList(block, list, binder);
   const positions = new Map<number, number>();
+  const taken = new Set<PendingApply>();
   const items = selected.map(({ expression }) => {
     const [used] = splitApplies(applies, columnIdsUsedBy([expression], []));
+    // Each item is a query of its own, so a shared call would run twice.
+    if (used.some((apply) => taken.has(apply)))
+      throw sqlErrors.notSupportedYet('a reference to the alias of a subquery or stored function in RETURNING');
+    for (const apply of used) taken.add(apply);
     const query = used.length === 0 ? undefined : asRowSubquery(context, expression, used);
     for (const uid of query?.reads ?? columnUids(expression))
       if (!positions.has(uid)) positions.set(uid, positions.size);
