@@ -52,6 +52,8 @@ export class PlanRunner {
   /** The totals over all plans of the current command. */
   rowsExamined = 0;
   bytesExamined = 0;
+  /** The rows that RETURNING has sent. */
+  rowsReturned = 0;
   /** The current execution. */
   #running: StatementRun | undefined;
 
@@ -71,6 +73,7 @@ export class PlanRunner {
     this.readsWholeTable = false;
     this.rowsExamined = 0;
     this.bytesExamined = 0;
+    this.rowsReturned = 0;
     this.#keepsWaitResults = false;
   }
 
@@ -319,6 +322,7 @@ export class PlanRunner {
       await transaction.finishStatement();
       writer.columns(columns, more);
       run.hasSentColumns = true;
+      this.rowsReturned += rows.length;
       await drain(rows.reader(), (batch) => withJsonFormatted(batch, (ready) => writer.rows(ready), pause), pause);
     } finally {
       await rows.close();

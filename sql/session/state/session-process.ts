@@ -318,7 +318,7 @@ export class SessionProcess implements Process {
     finished.endedMs = endedMs;
     finished.tookMs = tookMs;
     finished.rowsAffected = Math.max(0, rowCount);
-    finished.rowsSent = rowCount < 0 && error === undefined ? foundRows : 0;
+    finished.rowsSent = rowCount < 0 && error === undefined ? foundRows : planRunner.rowsReturned;
     finished.rowsExamined = planRunner.rowsExamined;
     finished.warnings = warningCount;
     finished.isFullScan = planRunner.readsWholeTable;
@@ -358,10 +358,10 @@ export class SessionProcess implements Process {
       sentText: () => trimmedText(this.currentPart ?? this.#sqlText ?? NO_TEXT),
       executedText: () => this.currentText?.(),
     };
-    const { readsWholeTable, rowsExamined } = planRunner;
+    const { readsWholeTable, rowsExamined, rowsReturned } = planRunner;
     if (tookMs > state.longQueryMs) this.usage.counters.add('Slow_queries');
     const lockMs = this.usage.work?.lockMs ?? 0;
-    const metrics = { tookMs, lockMs, readsWholeTable, rowsExamined, errno: error?.errno ?? 0 };
+    const metrics = { tookMs, lockMs, readsWholeTable, rowsExamined, rowsSent: rowsReturned, errno: error?.errno ?? 0 };
     server.logs.logStatementEnd(this.logFields, state, new StatementEnd(executed, metrics, state));
   }
 

@@ -75,6 +75,14 @@ test('cached plans name their columns after their own literals', async () => {
   }
 });
 
+test('the statement summary counts the returned rows as both sent and affected', async () => {
+  await root.query('CREATE TABLE counted (v INT)');
+  await root.query('INSERT INTO counted VALUES (1), (2) RETURNING v');
+  const sql = `SELECT sum_rows_sent, sum_rows_affected FROM performance_schema.events_statements_summary_by_digest
+    WHERE digest_text LIKE 'INSERT%counted%'`;
+  assert.equal(String(await valuesOf(root, sql)), '2,2');
+});
+
 test('large results spill, and have each row once on every path of INSERT', async () => {
   const session = await server.connect({ database: 'd', multipleStatements: true });
   await session.query('CREATE TABLE big (id INT PRIMARY KEY, v INT); SET tmp_table_size = 1024');

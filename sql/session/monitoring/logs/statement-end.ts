@@ -30,7 +30,10 @@ interface LastStatementState {
   readonly lastInsertId: number | bigint;
 }
 
-type StatementMetrics = Pick<EndedStatement, 'tookMs' | 'lockMs' | 'rowsExamined' | 'readsWholeTable' | 'errno'>;
+type StatementMetrics = Pick<
+  EndedStatement,
+  'tookMs' | 'lockMs' | 'rowsSent' | 'rowsExamined' | 'readsWholeTable' | 'errno'
+>;
 
 /** Truncates SQL text to the log's limit and removes secrets from it. */
 export function loggedText(text: string, state: Pick<LastStatementState, 'sqlMode'>): string {
@@ -87,7 +90,7 @@ export class StatementEnd {
       text: loggedText(this.#text ?? '', this.#state),
       command: this.command,
       digest,
-      rowsSent: rowCount < 0 && errno === 0 ? foundRows : 0,
+      rowsSent: rowCount < 0 && errno === 0 ? foundRows : this.course.rowsSent,
       rowsAffected: Math.max(0, rowCount),
       lastInsertId,
     };
