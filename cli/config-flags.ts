@@ -22,6 +22,9 @@ const SQL_FLAGS: Flags = {
   '--sql-port <port>': 'server.sql-port',
   '--socket <path>': 'server.socket',
   '--status-port <port>': 'server.status-port',
+  '--http-port <port>': 'http.port',
+  '--http-database <name>': 'http.database',
+  '--http-allowed-origins <origin,…>': 'http.allowed-origins',
   '--proxy-protocol-networks <network,…>': 'proxy-protocol.networks',
   '--helper <mode>': 'helper.mode',
   '--secure-file-priv <dir>': 'server.secure-file-priv',
@@ -145,6 +148,7 @@ export function flagValues(name: ConfigurableCommand, given: object): Record<str
     const { table, key } = keyNamed(keyName);
     if (value !== undefined) tables[table] = { ...tables[table], [key]: value };
   }
+  if (tables['http'] !== undefined) tables['http'] = { ...tables['http'], mode: 'on' };
   const { host, 'sql-port': port } = tables['server'] ?? {};
   const address = typeof host === 'string' ? splitHostAndPort(host) : undefined;
   if (address === undefined) return tables;

@@ -407,6 +407,33 @@ const arrowFlightSection = z.strictObject({
   ),
 });
 
+const origin = z
+  .string()
+  .refine((text) => URL.canParse(text) && `${new URL(text).protocol}//${new URL(text).host}` === text, {
+    error: 'expected an origin such as https://app.example.com, without a path or a wildcard',
+  });
+
+const httpSection = z.strictObject({
+  mode: sqlKey(onOrOff.default('off'), 'Whether the port for SQL over HTTP is open. Each `--http-` flag turns it on.'),
+  port: sqlKey(
+    port.default(4080),
+    'Serve SQL over HTTP and HTTPS on this port of `server.host`. 0 means any free port.',
+  ),
+  database: sqlKey(z.string().default(''), 'The database of HTTP clients whose user name has no `+DATABASE` suffix.'),
+  'allowed-origins': sqlKey(
+    z.preprocess(parseList, z.array(origin)).default([]),
+    'The origins of the web pages that may use the HTTP port. Each has the form `https://HOST` or `http://HOST:PORT`.',
+  ),
+  'trusted-proxies': sqlKey(
+    z.preprocess(parseList, z.array(network)).default([]),
+    'The addresses or CIDR networks of the proxies whose `X-Forwarded-For` header names the client. They can claim any address, so list nothing else.',
+  ),
+  'session-timeout-s': sqlKey(
+    seconds.default(60),
+    'How long an idle HTTP session keeps its transaction, locks and variables, unless its `wait_timeout` is shorter.',
+  ),
+});
+
 const binlog = z.strictObject({
   mode: sqlKey(onOrOff.default('on'), 'Whether the server has a binary log for replicas and CDC tools: on or off.'),
   addr: key(address.default('127.0.0.1:20170'), ['binlog'], 'The address that the binlog node serves gRPC on.'),
@@ -443,6 +470,7 @@ export const configSchema = z.strictObject({
   helper: queryWorkerSection.default(queryWorkerSection.parse({})),
   columnar: columnar.default(columnar.parse({})),
   flight: arrowFlightSection.default(arrowFlightSection.parse({})),
+  http: httpSection.default(httpSection.parse({})),
   binlog: binlog.default(binlog.parse({})),
   log: log.default(log.parse({})),
   trace: trace.default(trace.parse({})),

@@ -25,6 +25,7 @@ export function connectionHints(sql: Address, status: Address): string {
   ].join('\n');
 }
 
-export function serverGreeting(sql: Address, status: Address): string {
-  return `Shoal is ready: mysql://root@${urlAuthority(sql)}\n${connectionHints(sql, status)}`;
+export function serverGreeting(sql: Address, status: Address, http?: Address): string {
+  const httpHint = http === undefined ? '' : `\n  HTTP clients: http://root@${urlAuthority(http)}`;
+  return `Shoal is ready: mysql://root@${urlAuthority(sql)}\n${connectionHints(sql, status)}${httpHint}`;
 }

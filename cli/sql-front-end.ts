@@ -1,5 +1,5 @@
 /**
- * Opens the SQL layer with its MySQL, status and Flight listeners and its metrics. A single-process server and a
+ * Opens the SQL layer with its MySQL, status, HTTP and Flight listeners and its metrics. A single-process server and a
  * gateway share this code.
  */
 
@@ -8,7 +8,6 @@ import { BackupService, type GcHold } from '../backup/index.ts';
 import {
   type Address,
   type Disk,
-  descriptorBudget,
   keyOf,
   MEGABYTE,
   Metrics,
@@ -39,7 +38,7 @@ import { startReloading } from './certificates/reloading.ts';
 import { ServerCertificate } from './certificates/server-certificate.ts';
 import { watchClock } from './clock-watch.ts';
 import type { Config } from './config.ts';
-import { connectionLimit } from './connection-limit.ts';
+import { connectionLimit, socketLimits } from './connection-limit.ts';
 import { openFlight } from './flight.ts';
 import { serverGreeting } from './greeting.ts';
 import { columnarSettings, queryWorkerSettings } from './helper-settings.ts';
@@ -47,6 +46,7 @@ import { runInitScript } from './init-script.ts';
 import { type LocalClusterMember, localMemberReport } from './members/own-report.ts';
 import type { ProcessContext, RunningRole } from './run-role.ts';
 import { resolveSecureFilePriv } from './secure-folder.ts';
+import { openHttpPort } from './sql-over-http/http-port.ts';
 import type { EarlyStatus } from './status/early-status.ts';
 import { MetricHistory } from './status/metric-history.ts';
 import { type Certificates, registerProcessMetrics } from './status/process-metrics.ts';
@@ -115,7 +115,7 @@ const MAX_ALLOWED_PACKET = 64 * MEGABYTE;
 const RESERVED_DISK_BYTES = 128 * MEGABYTE;
 
 /** The configuration sections that a gateway and a single-process server use. */
-const SQL_SECTIONS = ['server', 'proxy-protocol', 'limits', 'helper', 'columnar'] as const;
+const SQL_SECTIONS = ['server', 'http', 'proxy-protocol', 'limits', 'helper', 'columnar'] as const;
 const GATEWAY_SECTIONS = [...SQL_SECTIONS, 'security', 'log'] as const;
 const SERVER_CONFIG_SECTIONS = [...SQL_SECTIONS, 'pd', 'store', 'binlog', 'log'] as const;
 
@@ -236,7 +236,8 @@ export async function openSqlFrontEnd(
 ): Promise<RunningRole> {
   const { env, config, log } = parts;
   const { server: settings } = config;
-  const maxConnections = connectionLimit(env.host, settings['max-connections'], log);
+  const sockets = socketLimits(env.host, config.http.mode === 'on');
+  const maxConnections = connectionLimit(sockets.mysql, settings['max-connections'], log);
   const history = opened.add(new MetricHistory(env));
   const keys = options.certificateDisk ?? env.disk;
   const { keyDirectory = settings['data-dir'] } = options;
@@ -249,7 +250,7 @@ export async function openSqlFrontEnd(
     port: settings['sql-port'],
     socketPath: socketPathOf(config),
     version: sql.context.version,
-    maxConnections: descriptorBudget(env.host).connections,
+    maxConnections: sockets.mysql,
     connectTimeoutMs: CONNECT_TIMEOUT_MS,
     proxyProtocol: proxyProtocolOf(config),
     tls: () => certificate.current(),
@@ -303,13 +304,20 @@ export async function openSqlFrontEnd(
     earlyStatus?.server ?? (await startStatusServer({ host: settings.host, port: settings['status-port'] }, source)),
   );
   const flight = await openFlight(parts, { sql, server, certificate }, opened);
+  const { advertisedHost } = options;
+  const http = await openHttpPort(
+    parts,
+    { sql, server, certificate, advertisedHost, maxSockets: sockets.http },
+    opened,
+  );
   return {
     listeners: [
       { role: 'sql', address: sqlAddress },
       { role: 'status', address: status.address },
       ...(flight === undefined ? [] : [{ role: 'flight', address: flight }]),
+      ...(http === undefined ? [] : [{ role: 'http', address: http.address }]),
     ],
-    greeting: serverGreeting(sqlAddress, status.address),
+    greeting: serverGreeting(sqlAddress, status.address, http?.address),
     settle: async () => {
       await status.settle();
       await certificate.current();
@@ -319,7 +327,8 @@ export async function openSqlFrontEnd(
       // A single server does not drain: clients have no other gateway to go to, so a fast restart serves them best.
       if (options.isShared) {
         if (settings['graceful-wait-s'] > 0) await pause(env.timers, settings['graceful-wait-s'] * SECOND_MS);
-        await server.drain(settings['drain-s'] * SECOND_MS);
+        const drainMs = settings['drain-s'] * SECOND_MS;
+        await Promise.all([server.drain(drainMs), http?.drain(drainMs)]);
       }
       await opened.close();
     },

@@ -92,7 +92,7 @@ const SUBFOLDER_ORDER = {
   ],
   'sql/schema': ['catalog', 'temporary', 'partition', 'placement', 'table', 'statistics', 'privilege'],
   'sql/planning': ['plan', 'optimizer', 'binder'],
-  'sql/protocol': ['mysql', 'flight'],
+  'sql/protocol': ['mysql', 'flight', 'http'],
   'sql/execution': ['executor', 'dml', 'explain', 'program', 'ddl', 'files'],
   'sql/session': [
     'variables',

@@ -17,12 +17,21 @@ export { ColumnarUnavailableError, deserializeError, serializeError } from './of
 export type { HelperSettings } from './offload/helper-pool.ts';
 export type { FragmentStream } from './offload/parts.ts';
 export { openSql, type SqlLayer, type SqlOptions } from './open-sql.ts';
+export {
+  type HttpClient,
+  type HttpExchange,
+  type HttpHeaders,
+  RequestError,
+  sessionEnded,
+} from './protocol/http/exchange.ts';
+export { HttpEndpoint, type HttpForwarder } from './protocol/http/http-endpoint.ts';
 export { generateRsaPrivateKey } from './protocol/mysql/auth/authenticator.ts';
 export {
   areCredentialsStillValid,
   checkPlainPassword,
   type VerifiedCredentials,
 } from './protocol/mysql/auth/plain-password.ts';
+export { directClientHost, proxiedClientHost, TrustedProxies } from './protocol/mysql/client-origin.ts';
 export { boundBytes, boundText } from './protocol/mysql/messages/bound-parameters.ts';
 export { MySqlServer } from './protocol/mysql/mysql-server.ts';
 export { QueryStatistics } from './protocol/mysql/query-statistics.ts';
@@ -36,6 +45,7 @@ export type {
   BoundParameter,
   ConnectionControl,
   ResultWriter,
+  ReusableSession,
   SessionFactory,
   SqlSession,
 } from './protocol/mysql/session-port.ts';
@@ -125,11 +135,17 @@ export { hasTimeZoneDependentRules } from './schema/table/zone-dependence.ts';
 export { type SkewedPeriod, whyTimeIsUnreliable } from './session/cluster/clock-history.ts';
 export { ClockSkew, MAX_SKEW_MS } from './session/cluster/clock-skew.ts';
 export type { ClusterMembers, DetailRequest, LoadMetric, MemberReport } from './session/cluster/cluster-members.ts';
+export type { GatewayGroup, HttpPeer } from './session/cluster/gateway-group.ts';
 export type { ClientSession } from './session/dispatch/client-session.ts';
 export { NO_CLIENT, openInternalSession, type ResultRow, resultOf } from './session/dispatch/internal-session.ts';
 export type { SessionLayerOptions } from './session/dispatch/open-server-context.ts';
 export { SqlSessionFactory } from './session/dispatch/session-factory.ts';
-export { disableAutocommit, type SessionStatus, sessionStatusOf } from './session/dispatch/session-status.ts';
+export {
+  disableAutocommit,
+  recordReads,
+  type SessionStatus,
+  sessionStatusOf,
+} from './session/dispatch/session-status.ts';
 export { lockText, tablesById } from './session/monitoring/locks/lock-text.ts';
 export type { TransactionReport } from './session/monitoring/locks/transaction-reports.ts';
 export type { BinlogDumpReader } from './session/replication/binlog-reader.ts';
@@ -155,6 +171,7 @@ export { serverVersion, versionIdOf } from './session/variables/announced-versio
 export { localeNumber } from './session/variables/locales.ts';
 export { parseSqlMode, sqlModeFromNumber, sqlModeNumber } from './session/variables/sql-mode.ts';
 export { requireVariable } from './session/variables/variable-definition.ts';
+export { abandonsTransaction } from './statement/abandoned-transaction.ts';
 export type {
   BackupOptions,
   BackupRecord,

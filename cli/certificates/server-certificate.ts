@@ -1,4 +1,4 @@
-/** The certificate of the MySQL, status and Flight ports, which can be replaced while the server runs. */
+/** The certificate of the MySQL, status, HTTP and Flight ports, which can be replaced while the server runs. */
 
 import { createSecureContext } from 'node:tls';
 import { type Clock, ConfigError, type Disk, messageOf, reportIfBug, validityProblem } from '../../base/index.ts';

@@ -88,6 +88,7 @@ export function planLocalNodes(given: Config, topology: Topology, budgetMb: numb
       store: { ...store, labels: { ...store.labels, ...machine } },
       limits: { ...given.limits, 'memory-budget-mb': budgetMb },
       flight: isFirst ? given.flight : { ...given.flight, mode: 'off' },
+      http: isFirst ? given.http : { ...given.http, mode: 'off' },
       // No client would read the columnar replicas of a node without a port.
       columnar: sharesPort || hasOwnPort ? columnar : { ...columnar, mode: 'off' },
     };

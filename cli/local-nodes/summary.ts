@@ -35,7 +35,8 @@ export function greetingOf(plans: readonly LocalNodePlan[], listeners: readonly 
     ).address;
   const { config } = defined(plans[0], 'a server has a node');
   const ports = [...new Set(plans.map((plan) => plan.config.server['sql-port']))].join(' and ');
-  return `${serverGreeting(addressOf('sql'), addressOf('status'))}
+  const http = listeners.find(({ role }) => role === 'http')?.address;
+  return `${serverGreeting(addressOf('sql'), addressOf('status'), http)}
 It runs ${plans.length} local nodes behind port ${ports}. Administer them with shoal ctl --pd ${nodeAddress(config)}
 `;
 }

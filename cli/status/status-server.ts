@@ -5,11 +5,12 @@
  */
 
 import { once } from 'node:events';
-import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
-import type { AddressInfo, Socket } from 'node:net';
-import { type SecureContext, TLSSocket } from 'node:tls';
-import { type Address, detectTls, type Metrics, reportIfBug, runtime, takeListeners } from '../../base/index.ts';
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import type { SecureContext } from 'node:tls';
+import { type Address, type Metrics, reportIfBug } from '../../base/index.ts';
 import type { Dashboard } from '../../dashboard/server/index.ts';
+import { acceptHttps } from '../accept-https.ts';
 
 export interface StatusSource {
   /** The kind of process, such as `Store`. */
@@ -49,17 +50,6 @@ export interface StatusServer {
   close(): Promise<void>;
 }
 
-/** Returns a function that closes all connections. */
-function acceptHttps(server: Server, source: () => StatusSource): () => void {
-  const accept = takeListeners(server, 'connection');
-  const startTls = async (socket: Socket): Promise<void> => {
-    const secureContext = await source().secureContext?.().catch(reportIfBug);
-    if (secureContext === undefined || socket.destroyed) socket.destroy();
-    else accept(new TLSSocket(socket, { secureContext, isServer: true }));
-  };
-  return detectTls(server, { plain: accept, tls: (socket) => void startTls(socket) });
-}
-
 /** Rejects if the port is in use. */
 export async function startStatusServer({ host, port }: Address, first: StatusSource): Promise<StatusServer> {
   let source = first;
@@ -74,14 +64,9 @@ export async function startStatusServer({ host, port }: Address, first: StatusSo
       .then(({ handle }) => handle(request, response))
       .catch((error: unknown) => response.destroy(error instanceof Error ? error : undefined));
   });
-  // The HTTP servers of other runtimes do not expose their sockets.
-  const closeSockets = runtime === 'node' ? acceptHttps(server, () => source) : undefined;
+  const closeServer = acceptHttps(server, () => source.secureContext?.());
   const close = async (): Promise<void> => {
-    await new Promise((done) => {
-      server.close(done);
-      server.closeAllConnections();
-      closeSockets?.();
-    });
+    await closeServer();
     // A failure to load the routes has been reported already.
     await (await loaded?.catch(reportIfBug))?.close();
   };

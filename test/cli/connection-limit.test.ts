@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
 import { openFilesLimit } from '../../base/env/real/open-files.ts';
 import { createLogger, realEnv } from '../../base/index.ts';
-import { connectionLimit } from '../../cli/connection-limit.ts';
+import { connectionLimit, socketLimits } from '../../cli/connection-limit.ts';
 import { POSIX_ONLY } from '../support/platform.ts';
 
 const log = createLogger({ level: 'silent' });
@@ -11,7 +11,11 @@ const log = createLogger({ level: 'silent' });
 /** Returns the effective limit when 100,000 connections are configured and the process may open `openFiles` files. */
 function limitAt(openFiles: string): number {
   const contents = `Limit  Soft Limit  Hard Limit  Units\nMax open files            ${openFiles}   4096  files\n`;
-  return connectionLimit({ ...realEnv.host, openFilesLimit: () => openFilesLimit(contents) }, 100_000, log);
+  return connectionLimit(
+    socketLimits({ ...realEnv.host, openFilesLimit: () => openFilesLimit(contents) }, false).mysql,
+    100_000,
+    log,
+  );
 }
 
 test('the connection limit reserves file descriptors for the Raft log and the storage engine', () => {

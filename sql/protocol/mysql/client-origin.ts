@@ -20,14 +20,24 @@ const PROXIED_LOOPBACK_ALIASES: ReadonlyMap<string, string> = new Map([
   ['::1', '0:0:0:0:0:0:0:1'],
 ]);
 
+/** Returns the host, as accounts name it, of a client that is connected from this address. */
+export function directClientHost(address: string): string {
+  return PROXIED_LOOPBACK_ALIASES.has(address) ? 'localhost' : address;
+}
+
+/** Returns the host of a client that a proxy has reported with this address. */
+export function proxiedClientHost(address: string): string {
+  return PROXIED_LOOPBACK_ALIASES.get(address) ?? address;
+}
+
 const NO_BYTES: Buffer = Buffer.alloc(0);
 
-/** The networks whose PROXY protocol headers are believed. */
-export class TrustedProxies {
-  readonly options: ProxyProtocolOptions;
+/** The networks whose reports of a client's address are believed. */
+export class TrustedProxies<Options extends Pick<ProxyProtocolOptions, 'networks'> = ProxyProtocolOptions> {
+  readonly options: Options;
   readonly #networks: readonly ((address: bigint) => boolean)[];
 
-  constructor(options: ProxyProtocolOptions) {
+  constructor(options: Options) {
     this.options = options;
     this.#networks = options.networks.map(networkMatcher);
   }
@@ -54,8 +64,7 @@ export class ClientOrigin {
     this.#proxy = proxies?.includes(this.#peerAddress) === true ? proxies.options : undefined;
     this.#acceptedAtMs = acceptedMs;
     this.#proxyHeaderBytes = address === undefined ? undefined : NO_BYTES;
-    this.#host =
-      address === undefined || PROXIED_LOOPBACK_ALIASES.has(this.#peerAddress) ? 'localhost' : this.#peerAddress;
+    this.#host = address === undefined ? 'localhost' : directClientHost(this.#peerAddress);
   }
 
   /** The client's address, or 'localhost' for a direct local client. It is final once `take` has returned any bytes. */
@@ -79,8 +88,7 @@ export class ClientOrigin {
     }
     if (this.#proxy === undefined) throw sqlErrors.proxyHeaderNotAccepted(this.#peerAddress);
     if (header.kind === 'invalid') throw sqlErrors.proxyHeaderInvalid(this.#peerAddress, header.reason);
-    const client = header.source ?? this.#peerAddress;
-    this.#host = PROXIED_LOOPBACK_ALIASES.get(client) ?? client;
+    this.#host = proxiedClientHost(header.source ?? this.#peerAddress);
     this.#proxyHeaderBytes = undefined;
     return bytes.subarray(header.length);
   }

@@ -12,10 +12,12 @@ import type {
   GtidSet,
   SpillableRowBuffer,
   SqlError,
+  SqlWarning,
   TypedValue,
 } from '../../../engine/index.ts';
 import type { AccountCredentials } from '../../schema/privilege/account-store.ts';
 import type { DumpClient } from '../../statement/binary-log.ts';
+import type { IsolationLevel } from '../../statement/isolation-level.ts';
 import type { OkResult, ResultColumn } from '../../statement/result.ts';
 import type { StatusCounters } from '../../statement/status-counters.ts';
 import type { ResultCharset } from './messages/result-charset.ts';
@@ -136,6 +138,35 @@ export interface SqlSession {
   close(): ValueOrPromise<void>;
 }
 
+/** The state of a session that is small enough to travel with its client. It is plain JSON. */
+export interface PortableState {
+  readonly database: string | null;
+  readonly lastInsertId: string;
+  readonly rowCount: number;
+  readonly foundRows: number;
+  readonly warnings: readonly SqlWarning[];
+  readonly warningCount: number;
+  /** What SET TRANSACTION has chosen for the next transaction. */
+  readonly isolation?: IsolationLevel | undefined;
+  readonly readOnly?: boolean | undefined;
+}
+
+/**
+ * A session that can serve several clients of one account in turn. Reuse starts with a call of `importState` right after
+ * the login.
+ */
+export interface ReusableSession extends SqlSession {
+  /** The session holds more than its `PortableState`, such as a transaction, a lock or a variable. */
+  readonly hasOwnState: boolean;
+  /** Accounts or global variables have changed since the login, so a new session might behave differently. */
+  readonly isOutdated: boolean;
+  /** The error for which the server last rolled a transaction back. */
+  readonly lastAbortCause: SqlError | undefined;
+  exportState(maxWarnings: number): PortableState;
+  /** Undefined stands for the state right after the login. Throws SqlError 1044. */
+  importState(state: PortableState | undefined): void;
+}
+
 export interface ConnectionIdentity {
   readonly user: string;
   /** Client address, e.g. '127.0.0.1' or 'localhost'. */
@@ -157,7 +188,7 @@ export type RefusedLogin = Pick<
 >;
 
 /** Creates sessions. It is implemented by `sql/session/state` and called by the server for each connection. */
-export interface SessionFactory {
+export interface SessionFactory<S extends SqlSession = SqlSession> {
   /** Allocates connection ids that are unique across servers. If undefined, connections are numbered sequentially. */
   readonly newConnectionId?: (() => number) | undefined;
   /** The current connection limit. Clients beyond it are refused before login. */
@@ -174,7 +205,7 @@ export interface SessionFactory {
   readonly connectTimeoutMs?: number;
   findAccount(user: string, host: string): ValueOrPromise<AccountCredentials | undefined>;
   /** Throws SqlError (1049 unknown database, 1040 too many connections …). */
-  open(identity: ConnectionIdentity, control: ConnectionControl): ValueOrPromise<SqlSession>;
+  open(identity: ConnectionIdentity, control: ConnectionControl): ValueOrPromise<S>;
 }
 
 /** What it takes to authenticate a client. */

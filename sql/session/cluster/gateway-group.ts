@@ -4,7 +4,7 @@
  * a zero bit.
  */
 
-import type { Clock } from '../../../base/index.ts';
+import type { Address, Clock } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import type { SchemaSync } from '../../schema/catalog/schema-sync.ts';
 import type { AccountUsage } from '../../schema/privilege/account-usage.ts';
@@ -42,9 +42,19 @@ export interface ProcessEntry {
   readonly info: string | null;
 }
 
+/** How to pass HTTP requests to a gateway. */
+export interface HttpPeer {
+  readonly address: Address;
+  /** The SHA-256 fingerprint of its certificate. */
+  readonly fingerprint: string;
+  /** Proves to it that a request comes from a gateway. */
+  readonly secret: string;
+}
+
 type GatewayRequest =
   | { readonly kind: 'kill'; readonly connectionId: number; readonly target: 'connection' | 'query' }
   | { readonly kind: 'processes' }
+  | { readonly kind: 'http-peer' }
   | { readonly kind: 'transactions'; readonly options: ReportOptions }
   | { readonly kind: 'deadlock' }
   | { readonly kind: 'metadata-locks' }
@@ -80,6 +90,8 @@ export interface LocalGatewayServices {
 }
 
 export class GatewayGroup {
+  /** Set if this gateway serves SQL over HTTP. */
+  ownHttpPeer: (() => Promise<HttpPeer>) | undefined;
   readonly #sync: SchemaSync;
   readonly #local: LocalGatewayServices;
   #lastLocalConnectionId = 0;
@@ -98,6 +110,17 @@ export class GatewayGroup {
   /** Returns a gateway's client address, or undefined if it is no longer registered. */
   async addressOf(gatewayId: string): Promise<string | undefined> {
     return (await this.#sync.gateways()).find((gateway) => gateway.gatewayId === gatewayId)?.address;
+  }
+
+  /** Returns undefined if the gateway is gone or has no HTTP port. Throws 1030 if it does not respond. */
+  async httpPeerOf(gatewayId: string): Promise<HttpPeer | undefined> {
+    const address = await this.addressOf(gatewayId);
+    if (address === undefined) return undefined;
+    const question: GatewayRequest = { kind: 'http-peer' };
+    const peer = await this.#sync.rpc.sendRequest(gatewayId, question, RPC_TIMEOUT_MS);
+    if (peer === undefined) throw sqlErrors.getErrno(168, `gateway ${address} has the session, but did not respond`);
+    // An earlier version responds with false.
+    return (peer as HttpPeer | null | false) || undefined;
   }
 
   /** Allocates a connection id that is unique in the cluster. */
@@ -227,6 +250,7 @@ export class GatewayGroup {
   #handleRequest(question: GatewayRequest): unknown {
     const { processes, replicas, members, deadlocks, clock } = this.#local;
     if (question.kind === 'processes') return this.#listLocalProcesses();
+    if (question.kind === 'http-peer') return this.ownHttpPeer?.();
     if (question.kind === 'transactions')
       return transactionReports(processes.all(), clock, question.options).slice(0, MAX_LISTED_PROCESSES);
     if (question.kind === 'metadata-locks')

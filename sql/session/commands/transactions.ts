@@ -12,10 +12,10 @@ import {
 } from '../../../parser/index.ts';
 import { TransactionError } from '../../../tikv-lite/index.ts';
 import { putBinlogMetadata } from '../../schema/catalog/binlog-records.ts';
+import type { IsolationLevel } from '../../statement/isolation-level.ts';
 import type { ResultDestination, Session } from '../state/session.ts';
 import { timestampOf } from '../state/stale-reads.ts';
 import { transactionFailure } from '../state/transaction-errors.ts';
-import type { IsolationLevel } from '../state/transaction-mode.ts';
 import { readOnlyServerError } from '../variables/read-only.ts';
 import { requireVariable } from '../variables/variable-definition.ts';
 import { type Commands, handlerOf } from './command.ts';

@@ -9,12 +9,13 @@ import type { ResultCharset } from '../../protocol/mysql/messages/result-charset
 import type {
   BoundParameter,
   DumpCommand,
+  PortableState,
   PreparedStatementInfo,
   PrepareOptions,
   ReplicaRegistration,
   ResultWriter,
+  ReusableSession,
   SessionStateChange,
-  SqlSession,
 } from '../../protocol/mysql/session-port.ts';
 import { Status } from '../../protocol/mysql/wire/constants.ts';
 import { describePrivilege } from '../../schema/privilege/show-privileges.ts';
@@ -29,13 +30,15 @@ import type { ServerContext } from '../state/server-context.ts';
 import { Session } from '../state/session.ts';
 import { recordFailure } from '../state/transaction-errors.ts';
 import { dumpLog, registerReplica } from './binlog-dump.ts';
+import { exportState, LoginState } from './session-reuse.ts';
 import { StatementDispatcher } from './statement-dispatcher.ts';
 
-export class ClientSession implements SqlSession {
+export class ClientSession implements ReusableSession {
   readonly connectionId: number;
   readonly session: Session;
   readonly counters: StatusCounters;
   readonly #dispatcher: StatementDispatcher;
+  #loginState: LoginState | undefined;
 
   constructor(server: ServerContext, connection: Pick<Session, 'identity' | 'control' | 'login'>) {
     this.connectionId = connection.identity.connectionId;
@@ -143,6 +146,27 @@ export class ClientSession implements SqlSession {
     this.session.login.limits?.checkPassword();
     const name = command.gtids === undefined ? 'Binlog Dump' : 'Binlog Dump GTID';
     return this.#runClientCommand(name, undefined, () => dumpLog(this.session, command, open));
+  }
+
+  get hasOwnState(): boolean {
+    return this.#loginState?.hasOwnState ?? true;
+  }
+
+  get isOutdated(): boolean {
+    return this.#loginState?.isOutdated ?? true;
+  }
+
+  get lastAbortCause(): SqlError | undefined {
+    return this.session.transaction.lastAbortCause;
+  }
+
+  exportState(maxWarnings: number): PortableState {
+    return exportState(this.session, maxWarnings);
+  }
+
+  importState(state: PortableState | undefined): void {
+    this.#loginState ??= new LoginState(this.session);
+    this.#loginState.importState(state);
   }
 
   interrupt(): void {

@@ -1,4 +1,4 @@
-/** Authenticates accounts and opens sessions. The MySQL and Flight servers enter the SQL layer here. */
+/** Authenticates accounts and opens sessions. The MySQL, HTTP and Flight servers enter the SQL layer here. */
 
 import { withTimeout } from '../../../base/index.ts';
 import { SqlError, sqlErrors } from '../../../engine/index.ts';
@@ -23,7 +23,7 @@ import { roleSettings } from '../variables/role-settings.ts';
 import { ClientSession } from './client-session.ts';
 import { LoadedAccounts } from './loaded-accounts.ts';
 
-export class SqlSessionFactory implements SessionFactory {
+export class SqlSessionFactory implements SessionFactory<ClientSession> {
   readonly loaded: LoadedAccounts;
   readonly #server: ServerContext;
   readonly #roleSettings: RoleSettings;

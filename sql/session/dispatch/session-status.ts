@@ -11,7 +11,9 @@ export interface SessionStatus {
   readonly timeZone: TimeZone;
   /** The open transaction has written or locked something. */
   readonly isDirty: boolean;
-  /** The number of such transactions that the session has committed. */
+  /** The next statement would not commit by itself. */
+  readonly isTransactional: boolean;
+  /** The number of dirty transactions that the session has committed. */
   readonly commits: number;
   /** The error for which the server last rolled a transaction back. */
   readonly lastAbortCause: SqlError | undefined;
@@ -25,11 +27,25 @@ function sessionOf(client: SqlSession): Session {
 export function sessionStatusOf(client: SqlSession): SessionStatus {
   const { state, transaction } = sessionOf(client);
   const { isDirty, committer, lastAbortCause } = transaction;
-  return { database: state.database, timeZone: state.timeZone, isDirty, commits: committer.commits, lastAbortCause };
+  const { database, timeZone, autocommit } = state;
+  const isTransactional = !autocommit || transaction.inTransaction;
+  return { database, timeZone, isDirty, isTransactional, commits: committer.commits, lastAbortCause };
 }
 
 export function disableAutocommit(client: SqlSession): void {
   const { state } = sessionOf(client);
   state.variables.setByName('autocommit', 0);
   state.refresh();
+}
+
+/** Makes each later statement read one snapshot and write nothing, and collects the ids of its tables in `tables`. */
+export function recordReads(client: SqlSession, tables: Set<number>): void {
+  const { state, planRunner } = sessionOf(client);
+  if (planRunner.usedTables === undefined) {
+    state.variables.setByName('autocommit', 1);
+    state.variables.setByName('transaction_read_only', 1);
+    state.variables.setByName('transaction_isolation', 'REPEATABLE-READ');
+    state.refresh();
+  }
+  planRunner.usedTables = tables;
 }

@@ -104,6 +104,11 @@ export class PreparedStatements {
     return this.#byId.size + this.#byName.size;
   }
 
+  /** Whether the client has a statement of PREPARE. */
+  get hasNamed(): boolean {
+    return this.#byName.size > 0;
+  }
+
   #checkStatementLimit(): void {
     if (this.size >= MAX_PREPARED_STATEMENTS) {
       throw sqlErrors.maxPreparedStmtCountReached(MAX_PREPARED_STATEMENTS);

@@ -28,6 +28,10 @@ export interface OpenTable {
 export class OpenHandlers {
   readonly #tables = new Map<string, OpenTable>();
 
+  get isEmpty(): boolean {
+    return this.#tables.size === 0;
+  }
+
   open(name: string, database: string, table: TableInfo): void {
     const key = name.toLowerCase();
     if (this.#tables.has(key)) throw sqlErrors.nonUniqTable(name);

@@ -54,6 +54,8 @@ export class PlanRunner {
   bytesExamined = 0;
   /** The rows that RETURNING has sent. */
   rowsReturned = 0;
+  /** If set, it receives the ids of the tables that each plan uses, including the plans of stored functions. */
+  usedTables: Set<number> | undefined;
   /** The current execution. */
   #running: StatementRun | undefined;
 
@@ -107,6 +109,8 @@ export class PlanRunner {
     answer: ResultDestination,
   ): ValueOrPromise<void> {
     this.#session.access.check(plan.needs);
+    if (this.usedTables !== undefined)
+      for (const id of plan.namedTables ?? plan.readTables ?? []) this.usedTables.add(id);
     // The writes of an open transaction would be rolled back anyway if its client left.
     const writes = (plan.isWrite && kind !== 'select') || (plan.lockedTables?.length ?? 0) > 0;
     this.#session.process.declareMayCommit(answer.more || (writes && this.#session.transaction.isAutocommit));

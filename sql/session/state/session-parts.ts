@@ -6,6 +6,7 @@
 import { InterruptibleWaits, memoryShares } from '../../../base/index.ts';
 import { findCollation } from '../../../engine/index.ts';
 import { Capability } from '../../protocol/mysql/wire/constants.ts';
+import type { IsolationLevel } from '../../statement/isolation-level.ts';
 import { readOnlyServerError } from '../variables/read-only.ts';
 import { normalizeSqlMode } from '../variables/sql-mode.ts';
 import { type ComputedVariable, SessionVariables } from '../variables/variable-store.ts';
@@ -13,7 +14,6 @@ import { detectCdcSession } from './cdc-mode.ts';
 import type { Session } from './session.ts';
 import { SessionState } from './session-state.ts';
 import { TransactionControl } from './transaction-control.ts';
-import type { IsolationLevel } from './transaction-mode.ts';
 
 export function createSessionState(session: Session): SessionState {
   const { server, identity, login } = session;

@@ -83,6 +83,8 @@ const DISK_FAILURES: readonly (readonly [errno: number, reason: string, pattern:
 
 /** TiKV's protocol has one error for every store that cannot write, so the cause is only in its message. */
 function refusedWriteError(message: string): SqlError {
+  if (message.startsWith('IndexedDB'))
+    return message.includes('quota') ? sqlErrors.diskFull(message) : sqlErrors.getErrno(168, message);
   const failure = DISK_FAILURES.find(([, , pattern]) => pattern.test(message));
   if (failure !== undefined) return sqlErrors.getErrno(failure[0], failure[1]);
   return message.includes('the engine has failed')

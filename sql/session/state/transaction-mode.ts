@@ -4,8 +4,7 @@
  */
 
 import { type Ts, type ValueOrPromise, withFinally } from '../../../base/index.ts';
-
-export type IsolationLevel = 'READ-UNCOMMITTED' | 'READ-COMMITTED' | 'REPEATABLE-READ' | 'SERIALIZABLE';
+import type { IsolationLevel } from '../../statement/isolation-level.ts';
 
 export interface TransactionCharacteristics {
   readonly isolation: IsolationLevel;
@@ -46,6 +45,11 @@ export class TransactionMode {
       (this.#characteristics ?? this.#nextCharacteristics)?.past ??
       this.#settings.snapshot()
     );
+  }
+
+  /** What SET TRANSACTION has chosen for the next transaction. */
+  get next(): Partial<TransactionCharacteristics> | undefined {
+    return this.#nextCharacteristics;
   }
 
   get isolation(): IsolationLevel {

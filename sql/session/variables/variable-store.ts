@@ -21,6 +21,8 @@ function differences(values: readonly Datum[], base: readonly Datum[]): Map<numb
 }
 
 export class GlobalVariables {
+  /** Increases whenever a value changes. */
+  generation = 0;
   readonly #values: Datum[] = [...DEFAULTS];
   readonly #fixedValues: ReadonlyMap<string, Datum>;
   /** By index; most are absent. */
@@ -51,6 +53,7 @@ export class GlobalVariables {
   }
 
   set(definition: VariableDefinition, value: Datum): void {
+    if (this.#values[definition.index] !== value) this.generation++;
     this.#values[definition.index] = value;
   }
 
@@ -82,6 +85,11 @@ export class SessionVariables {
     this.#globals = globals;
     this.#values = globals.copy();
     this.#computed = computed;
+  }
+
+  /** The stored values, by the index of their variable. */
+  get values(): readonly Datum[] {
+    return this.#values;
   }
 
   /** Restores the values of a new connection. */

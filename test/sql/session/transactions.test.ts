@@ -6,7 +6,7 @@ import { fixedFeatures } from '../../../sql/schema/catalog/gateway-features.ts';
 import { ServerLocks } from '../../../sql/schema/catalog/server-locks.ts';
 import { TransactionControl } from '../../../sql/session/state/transaction-control.ts';
 import { transactionFailure } from '../../../sql/session/state/transaction-errors.ts';
-import type { IsolationLevel, TransactionCharacteristics } from '../../../sql/session/state/transaction-mode.ts';
+import type { IsolationLevel, TransactionCharacteristics } from '../../../sql/statement/isolation-level.ts';
 import { StatusCounters } from '../../../sql/statement/status-counters.ts';
 import { type Storage, TransactionError } from '../../../tikv-lite/index.ts';
 import { openCluster, text } from '../../tikv-lite/client/cluster.ts';

@@ -172,15 +172,37 @@ function reportedColumnType({ type, meantAs }: ResultColumn, results: ResultChar
   return meantAs !== undefined && (results === undefined || results.name === meantAs.charset.name) ? meantAs : type;
 }
 
+/** The numeric fields of a column definition, and the type that they describe. */
+export interface ColumnDescription {
+  readonly type: FieldType;
+  readonly collationId: number;
+  readonly length: number;
+  readonly wireType: number;
+  readonly flags: number;
+  readonly decimals: number;
+}
+
+export function describeColumn(column: ResultColumn, results: ResultCharset | undefined): ColumnDescription {
+  const type = reportedColumnType(column, results);
+  const isStored = column.table !== '';
+  let collationId = isCharacterString(type) ? (results?.collationId ?? type.collation.id) : BINARY_COLLATION_ID;
+  let length = columnLength(type, results);
+  if (type.class === 'json' && !isStored) {
+    collationId = results?.collationId ?? JSON_COLLATION_ID;
+    length = results === undefined ? MAX_COLUMN_LENGTH : JSON_MAX_CHARACTERS * results.maxBytes;
+  }
+  const typeFlags = (type.nullable ? 0 : ColumnFlag.NOT_NULL) | (type.unsigned ? ColumnFlag.UNSIGNED : 0);
+  const flags = column.flags | typeFlags | (isStored ? tableColumnFlags(type) : expressionColumnFlags(type));
+  return { type, collationId, length, wireType: wireTypeOf(type), flags, decimals: columnDecimals(type, isStored) };
+}
+
 /** Writes the payload of one definition. The caller begins and ends the packet. */
 export function writeColumnDefinition(
   out: PacketBuffer,
   column: ResultColumn,
   results: ResultCharset | undefined,
 ): void {
-  const type = reportedColumnType(column, results);
-  const isStored = column.table !== '';
-  const isComputedJson = type.class === 'json' && !isStored;
+  const { collationId, length, wireType, flags, decimals } = describeColumn(column, results);
   writeName(out, 'def', results);
   writeName(out, column.database, results);
   writeName(out, column.table, results);
@@ -188,16 +210,10 @@ export function writeColumnDefinition(
   writeName(out, column.name, results);
   writeName(out, column.originalName, results);
   out.u8(0x0c);
-  if (isComputedJson) {
-    out.u16(results?.collationId ?? JSON_COLLATION_ID);
-    out.u32(results === undefined ? MAX_COLUMN_LENGTH : JSON_MAX_CHARACTERS * results.maxBytes);
-  } else {
-    out.u16(isCharacterString(type) ? (results?.collationId ?? type.collation.id) : BINARY_COLLATION_ID);
-    out.u32(columnLength(type, results));
-  }
-  out.u8(wireTypeOf(type));
-  const flags = (type.nullable ? 0 : ColumnFlag.NOT_NULL) | (type.unsigned ? ColumnFlag.UNSIGNED : 0);
-  out.u16(column.flags | flags | (isStored ? tableColumnFlags(type) : expressionColumnFlags(type)));
-  out.u8(columnDecimals(type, isStored));
+  out.u16(collationId);
+  out.u32(length);
+  out.u8(wireType);
+  out.u16(flags);
+  out.u8(decimals);
   out.u16(0);
 }

@@ -1,0 +1,91 @@
+/** Opens the port for SQL over HTTP. It accepts HTTP and HTTPS, with the certificate of the MySQL port. */
+
+import { once } from 'node:events';
+import { createServer, type IncomingMessage } from 'node:http';
+import { type AddressInfo, isIP } from 'node:net';
+import { type Address, type ResourceStack, SECOND_MS } from '../../base/index.ts';
+import {
+  directClientHost,
+  HttpEndpoint,
+  type MySqlServer,
+  proxiedClientHost,
+  type SqlLayer,
+  TrustedProxies,
+} from '../../sql/index.ts';
+import { acceptHttps } from '../accept-https.ts';
+import type { ServerCertificate } from '../certificates/server-certificate.ts';
+import { isWildcard } from '../node/settings.ts';
+import type { ProcessContext } from '../run-role.ts';
+import { FORWARDED_HEADER, GatewayForwarder } from './gateway-forwarder.ts';
+import { SocketExchange } from './socket-exchange.ts';
+
+/** Longer than the idle timeout of common load balancers, so that they close a connection first. */
+const KEEP_ALIVE_MS = 75_000;
+/** A proxy reveals itself by one of these headers. */
+const PROXY_HEADERS = ['x-forwarded-for', 'x-real-ip', 'forwarded', FORWARDED_HEADER];
+
+export interface HttpPortOptions {
+  readonly sql: SqlLayer;
+  readonly server: MySqlServer;
+  readonly certificate: ServerCertificate;
+  /** The host under which other gateways reach this one. */
+  readonly advertisedHost: string | undefined;
+  readonly maxSockets: number;
+}
+
+export interface HttpPort {
+  readonly address: Address;
+  drain(limitMs: number): Promise<void>;
+}
+
+/** A client behind a proxy never counts as local, because local clients may log in without a password. */
+function clientHostOf({ socket, headers }: IncomingMessage, proxies: Pick<TrustedProxies, 'includes'>): string {
+  const peer = (socket.remoteAddress ?? '').replace(/^::ffff:(?=\d+\.)/, '');
+  if (PROXY_HEADERS.every((name) => headers[name] === undefined)) return directClientHost(peer);
+  // Each proxy appends the address of its own client. Those before the first untrusted one may be forged.
+  const chain = [...String(headers['x-forwarded-for'] ?? '').split(','), peer].map((address) => address.trim());
+  let at = chain.length - 1;
+  while (isIP(chain[at - 1] ?? '') !== 0 && proxies.includes(chain[at] as string)) at--;
+  return proxiedClientHost(chain[at] as string);
+}
+
+/** Returns undefined if the port is switched off. The caller closes `opened`. */
+export async function openHttpPort(
+  { env, config, log }: ProcessContext,
+  { sql, server, certificate, advertisedHost, maxSockets }: HttpPortOptions,
+  opened: ResourceStack,
+): Promise<HttpPort | undefined> {
+  const { http: settings } = config;
+  if (settings.mode === 'off') return undefined;
+  const { gateways, globals } = sql.context;
+  const forwarder = gateways && opened.add(new GatewayForwarder({ gateways, certificate, random: env.random, log }));
+  const endpoint = opened.add(
+    new HttpEndpoint({
+      env,
+      sessions: sql.sessions,
+      newConnectionId: () => server.newConnectionId(),
+      sessionTimeoutMs: settings['session-timeout-s'] * SECOND_MS,
+      database: settings.database || undefined,
+      allowedOrigins: settings['allowed-origins'],
+      globalVariable: (name) => globals.number(name),
+      figures: server.figures,
+      forwarder,
+      onInternalError: (err) => log.error({ err }, 'an HTTP request failed unexpectedly; the client gets error 1105'),
+    }),
+  );
+  const proxies = new TrustedProxies({ networks: settings['trusted-proxies'] });
+  const writeTimeoutMs = (): number => globals.number('net_write_timeout') * SECOND_MS;
+  const listener = createServer({ keepAliveTimeout: KEEP_ALIVE_MS }, (request, response) => {
+    const forwarded = request.headers[FORWARDED_HEADER];
+    const host = (forwarded && forwarder?.clientOf(String(forwarded))) || clientHostOf(request, proxies);
+    void endpoint.handle(new SocketExchange(request, response, host, writeTimeoutMs));
+  });
+  listener.maxConnections = maxSockets;
+  const close = acceptHttps(listener, () => server.secureContext());
+  const { host } = config.server;
+  await once(listener.listen({ host, port: settings.port }), 'listening');
+  opened.add({ close });
+  const { port } = listener.address() as AddressInfo;
+  forwarder?.advertise({ host: isWildcard(host) ? (advertisedHost ?? host) : host, port });
+  return { address: { host, port }, drain: (limitMs) => endpoint.drain(limitMs) };
+}

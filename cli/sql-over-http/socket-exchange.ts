@@ -1,0 +1,86 @@
+/** Presents a request of Node's HTTP server to the handler of SQL over HTTP. */
+
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import { TLSSocket } from 'node:tls';
+import type { ValueOrPromise } from '../../base/index.ts';
+import type { HttpClient, HttpExchange, HttpHeaders } from '../../sql/index.ts';
+
+export class SocketExchange implements HttpExchange {
+  readonly method: string;
+  readonly path: string;
+  readonly client: HttpClient;
+  isAborted = false;
+  onAbort: (() => void) | undefined;
+  readonly #request: IncomingMessage;
+  readonly #response: ServerResponse;
+  readonly #writeTimeoutMs: () => number;
+
+  /** A client that reads nothing of a response for `writeTimeoutMs` is disconnected. */
+  constructor(request: IncomingMessage, response: ServerResponse, host: string, writeTimeoutMs: () => number) {
+    const { socket } = request;
+    const tls = socket instanceof TLSSocket;
+    this.method = request.method ?? '';
+    this.path = request.url ?? '';
+    this.client = {
+      host,
+      tls,
+      tlsDetails: () =>
+        tls && !socket.destroyed ? { version: socket.getProtocol() ?? '', cipher: socket.getCipher().name } : undefined,
+    };
+    this.#request = request;
+    this.#response = response;
+    this.#writeTimeoutMs = writeTimeoutMs;
+    response.on('close', () => {
+      this.isAborted = !response.writableEnded;
+      if (this.isAborted) this.onAbort?.();
+    });
+  }
+
+  header(name: string): string | undefined {
+    return this.#request.headers[name]?.toString();
+  }
+
+  /** The rest of a body that is too long is read and dropped, so that the client gets to see the response. */
+  readBody(maxBytes: number): Promise<Uint8Array | undefined> {
+    const request = this.#request;
+    return new Promise((resolve) => {
+      const chunks: Buffer[] = [];
+      let bytes = 0;
+      const add = (chunk: Buffer): void => {
+        bytes += chunk.length;
+        if (bytes <= maxBytes) chunks.push(chunk);
+        else resolve(undefined);
+      };
+      const finish = (): void => resolve(chunks.length === 1 ? chunks[0] : Buffer.concat(chunks));
+      // Nobody receives the response to a request that breaks off, so it need not be told apart.
+      const breakOff = (): void => resolve(undefined);
+      if (request.destroyed) breakOff();
+      request.on('data', add).on('end', finish).on('close', breakOff);
+    });
+  }
+
+  write(headers: HttpHeaders, text: string | Uint8Array): ValueOrPromise<void> {
+    const response = this.#response;
+    if (!response.headersSent) response.writeHead(200, headers);
+    if (response.write(text) || response.destroyed) return undefined;
+    response.setTimeout(this.#writeTimeoutMs());
+    return new Promise((resolve) => {
+      const resume = (): void => {
+        response.off('drain', resume).off('close', resume).setTimeout(0);
+        resolve();
+      };
+      response.on('drain', resume).on('close', resume);
+    });
+  }
+
+  end(status: number, headers: HttpHeaders, text: string | Uint8Array): void {
+    const response = this.#response;
+    if (!response.headersSent) response.writeHead(status, { ...headers, 'content-length': Buffer.byteLength(text) });
+    response.end(text);
+  }
+
+  /** Closes the connection, for a response that cannot be completed. */
+  destroy(): void {
+    this.#response.destroy();
+  }
+}

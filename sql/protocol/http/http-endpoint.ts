@@ -1,0 +1,197 @@
+/**
+ * SQL over HTTP, in the protocol of the npm package `@planetscale/database`. The same handler serves the HTTP port of a
+ * server and `db.fetch` of the library.
+ *
+ * A request that fails before its statement starts gets an error status. A statement that has started gets status 200,
+ * because its error may come after a part of its rows.
+ */
+
+import { pause, SECOND_MS } from '../../../base/index.ts';
+import { SqlError, sqlErrors } from '../../../engine/index.ts';
+import type { QueryStatistics } from '../mysql/query-statistics.ts';
+import {
+  errorJson,
+  type HttpExchange,
+  type HttpHeaders,
+  malformedRequest,
+  RequestError,
+  requestTooLarge,
+  sessionEnded,
+  statusOf,
+} from './exchange.ts';
+import type { HttpSession } from './http-session.ts';
+import { REQUESTS_PER_CONNECTION } from './limits.ts';
+import { Logins } from './logins.ts';
+import { MigrationLock } from './migration-lock.ts';
+import { type PinnedToken, parseRequestBody, type SessionToken } from './request-body.ts';
+import { JsonResultWriter } from './result-json.ts';
+import { SessionPool, type SessionPoolOptions } from './session-pool.ts';
+
+const EXECUTE_PATH = '/psdb.v1alpha1.Database/Execute';
+const CREATE_SESSION_PATH = '/psdb.v1alpha1.Database/CreateSession';
+const JSON_HEADERS: HttpHeaders = { 'content-type': 'application/json', 'cache-control': 'no-store' };
+const PREFLIGHT_HEADERS: HttpHeaders = {
+  'access-control-allow-methods': 'POST',
+  'access-control-allow-headers': 'authorization, content-type, user-agent, cache-control, pragma',
+  'access-control-max-age': '7200',
+};
+const DRAIN_POLL_MS = 20;
+
+/** Passes requests to the gateway that has their session. */
+export interface HttpForwarder {
+  /** The id of this gateway. */
+  readonly gatewayId: string;
+  /** Relays the other gateway's response. Throws RequestError if none has begun. */
+  forward(gatewayId: string, exchange: HttpExchange, body: Uint8Array, headers: HttpHeaders): Promise<void>;
+}
+
+export interface HttpEndpointOptions extends SessionPoolOptions {
+  /** The database of a client that names none. */
+  readonly database: string | undefined;
+  /** The origins of the web pages that may send requests. */
+  readonly allowedOrigins: readonly string[];
+  /** Returns the current value of a numeric global variable. */
+  globalVariable(name: 'max_allowed_packet' | 'max_connections'): number;
+  readonly figures: QueryStatistics;
+  /** Absent if there are no other gateways. */
+  readonly forwarder?: HttpForwarder | undefined;
+  /** Called when a request fails for a reason that indicates a bug. The client gets error 1105. */
+  onInternalError(error: unknown): void;
+}
+
+export class HttpEndpoint {
+  readonly #options: HttpEndpointOptions;
+  readonly #logins: Logins;
+  readonly #pool: SessionPool;
+  readonly #migrationLock = new MigrationLock();
+  #requestCount = 0;
+  #isDraining = false;
+
+  constructor(options: HttpEndpointOptions) {
+    this.#options = options;
+    this.#logins = new Logins(options.sessions, options.database);
+    this.#pool = new SessionPool(options);
+  }
+
+  /** Responds to a request. It never rejects. */
+  async handle(exchange: HttpExchange): Promise<void> {
+    let headers = JSON_HEADERS;
+    this.#requestCount++;
+    try {
+      headers = this.#headersFor(exchange.header('origin'));
+      if (exchange.method === 'OPTIONS') exchange.end(200, { ...headers, ...PREFLIGHT_HEADERS }, '{}');
+      else await this.#serve(exchange, headers);
+    } catch (error) {
+      const refusal = error instanceof RequestError ? error : this.#recordError(error);
+      exchange.end(statusOf(refusal), headers, `{"error":${errorJson(refusal)}}`);
+    } finally {
+      this.#requestCount--;
+    }
+  }
+
+  /** Browsers send Origin with every POST, so this also stops DNS rebinding and requests that need no preflight. */
+  #headersFor(origin: string | undefined): HttpHeaders {
+    if (origin === undefined) return JSON_HEADERS;
+    if (!this.#options.allowedOrigins.includes(origin))
+      throw new RequestError(403, 'PERMISSION_DENIED', `Web pages of ${origin} are not among the allowed origins`);
+    return { ...JSON_HEADERS, 'access-control-allow-origin': origin, vary: 'origin' };
+  }
+
+  async #serve(exchange: HttpExchange, headers: HttpHeaders): Promise<void> {
+    const { globalVariable } = this.#options;
+    const { method, path, client } = exchange;
+    if (path !== EXECUTE_PATH && path !== CREATE_SESSION_PATH)
+      throw new RequestError(404, 'NOT_FOUND', `The path is unknown; send statements to ${EXECUTE_PATH}`);
+    if (method !== 'POST') throw new RequestError(405, 'UNIMPLEMENTED', 'The method must be POST');
+    if (this.#requestCount > REQUESTS_PER_CONNECTION * globalVariable('max_connections'))
+      throw sqlErrors.conCountError();
+    const login = await this.#logins.authenticate(exchange.header('authorization'), client);
+    const maxBytes = globalVariable('max_allowed_packet');
+    const body = await exchange.readBody(maxBytes);
+    if (body === undefined) throw requestTooLarge(maxBytes);
+    const { query, session: sent } = parseRequestBody(body);
+    if (path === CREATE_SESSION_PATH) {
+      const session = this.#release(await this.#pool.take(login, client, undefined));
+      return exchange.end(200, headers, JSON.stringify({ session }));
+    }
+    if (query === undefined) throw malformedRequest('"query" is missing');
+    const token = sent ?? this.#sessionOfLock(query, login.account);
+    if (token !== undefined && token.account !== login.account) throw foreignSession();
+    if (token === undefined || !('id' in token)) {
+      if (this.#isDraining) throw sqlErrors.serverShutdown();
+      const session = await this.#pool.take(login, client, token?.state);
+      return session.enqueue(() => this.#execute(session, query, exchange, headers));
+    }
+    const pinned = this.#pool.findPinned(token.id);
+    if (pinned === undefined) return this.#forward(token, exchange, body, headers);
+    if (pinned.login.account !== login.account) throw foreignSession();
+    return pinned.enqueue(async () => {
+      if (pinned.id !== token.id) throw sessionEnded();
+      pinned.checkTransaction(query, token.transaction);
+      await this.#execute(pinned, query, exchange, headers);
+    });
+  }
+
+  #sessionOfLock(query: string, account: string): PinnedToken | undefined {
+    const token = this.#migrationLock.sessionFor(query, account);
+    return token && this.#pool.findPinned(token.id) && token;
+  }
+
+  #forward({ gateway }: PinnedToken, exchange: HttpExchange, body: Uint8Array, headers: HttpHeaders): Promise<void> {
+    const { forwarder } = this.#options;
+    if (forwarder === undefined || gateway === undefined || gateway === forwarder.gatewayId) throw sessionEnded();
+    return forwarder.forward(gateway, exchange, body, headers);
+  }
+
+  async #execute(session: HttpSession, query: string, exchange: HttpExchange, headers: HttpHeaders): Promise<void> {
+    const { env, figures } = this.#options;
+    const startedMs = env.clock.monotonicMs();
+    const writer = new JsonResultWriter((text) => exchange.write(headers, text));
+    let failure = '';
+    session.expiresMs = Number.POSITIVE_INFINITY;
+    exchange.onAbort = () => session.sql.onClientDisconnected();
+    try {
+      if (!exchange.isAborted) await session.execute(query, writer);
+    } catch (error) {
+      failure = `,"error":${errorJson(this.#recordError(error))}`;
+    }
+    exchange.onAbort = undefined;
+    // The client cannot know whether the statement has run, so its transaction must not continue.
+    if (exchange.isAborted) return void this.#pool.discard(session);
+    const tookMs = env.clock.monotonicMs() - startedMs;
+    figures.recordLatency(tookMs);
+    const token = this.#release(session);
+    this.#migrationLock.note(query, token);
+    const members = `"session":${JSON.stringify(token)},"timing":${tookMs / SECOND_MS}${failure}`;
+    exchange.end(200, headers, writer.finish(members));
+  }
+
+  #release(session: HttpSession): SessionToken {
+    return this.#pool.release(session, this.#options.forwarder?.gatewayId);
+  }
+
+  #recordError(error: unknown): SqlError {
+    if (!(error instanceof SqlError)) this.#options.onInternalError(error);
+    const known = error instanceof SqlError ? error : sqlErrors.unknownError(Object(error).message);
+    this.#options.figures.recordError(known.errno);
+    return known;
+  }
+
+  /** Refuses new work, and waits for the running statements and open transactions, for at most `limitMs`. */
+  async drain(limitMs: number): Promise<void> {
+    const { clock, timers } = this.#options.env;
+    const deadlineMs = clock.monotonicMs() + limitMs;
+    this.#isDraining = true;
+    while ((this.#requestCount > 0 || this.#pool.hasOpenTransactions) && clock.monotonicMs() < deadlineMs)
+      await pause(timers, DRAIN_POLL_MS);
+  }
+
+  /** Stops all statements, and rolls back all transactions. */
+  close(): Promise<void> {
+    return this.#pool.close();
+  }
+}
+
+function foreignSession(): RequestError {
+  return new RequestError(403, 'PERMISSION_DENIED', 'The session belongs to another account');
+}

@@ -1,0 +1,93 @@
+/**
+ * A SQL session that serves HTTP requests, one at a time.
+ *
+ * Invariant: a statement that was meant for a transaction runs in that transaction or not at all. HTTP has no connection
+ * whose loss would tell the client, and requests can overtake each other.
+ */
+
+import { reportIfBug } from '../../../base/index.ts';
+import { SqlError, sqlErrors } from '../../../engine/index.ts';
+import { abandonsTransaction } from '../../statement/abandoned-transaction.ts';
+import type { ResultWriter, ReusableSession } from '../mysql/session-port.ts';
+import { Status } from '../mysql/wire/constants.ts';
+import { RequestError } from './exchange.ts';
+import type { Login } from './logins.ts';
+
+export class HttpSession {
+  readonly sql: ReusableSession;
+  readonly login: Login;
+  /** The secret id of the session while it is pinned to one client. */
+  id: string | undefined;
+  /** The monotonic time at which an idle session is closed. It is infinite while a request uses the session. */
+  expiresMs = Number.POSITIVE_INFINITY;
+  #endedTransactions = 0;
+  /** The error with which the server ended the client's transaction, until the client has abandoned it. */
+  #rollbackCause: SqlError | undefined;
+  #queueTail: Promise<unknown> = Promise.resolve();
+  #closed: Promise<void> | undefined;
+
+  constructor(sql: ReusableSession, login: Login) {
+    this.sql = sql;
+    this.login = login;
+  }
+
+  /** The number of the transaction that the client believes to be open. */
+  get transaction(): number | undefined {
+    const isOpen = this.#rollbackCause !== undefined || (this.sql.statusFlags() & Status.IN_TRANS) !== 0;
+    return isOpen ? this.#endedTransactions : undefined;
+  }
+
+  get isClosed(): boolean {
+    return this.#closed !== undefined;
+  }
+
+  /** Runs `work` after that of earlier requests. */
+  enqueue<T>(work: () => Promise<T>): Promise<T> {
+    const done = this.#queueTail.then(work);
+    this.#queueTail = done.catch(reportIfBug);
+    return done;
+  }
+
+  /** Throws RequestError unless a statement may run for a client that was in this transaction. */
+  checkTransaction(query: string, transaction: number | undefined): void {
+    if (transaction !== undefined && transaction !== this.transaction)
+      throw new RequestError(409, 'ABORTED', 'The statement did not run, because its transaction had already ended');
+    if (this.#rollbackCause === undefined || abandonsTransaction(query)) return;
+    const { message, errno, sqlState } = this.#rollbackCause;
+    const remedy = 'The transaction has ended with an error, so only ROLLBACK or BEGIN can follow';
+    throw new RequestError(409, 'ABORTED', `${remedy}: ${message} (errno ${errno}) (sqlstate ${sqlState})`);
+  }
+
+  /** Throws SqlError. */
+  async execute(query: string, writer: ResultWriter): Promise<void> {
+    const { sql, transaction } = this;
+    const { lastAbortCause } = sql;
+    const text = Buffer.from(query);
+    if (this.isClosed) throw sqlErrors.queryInterrupted();
+    if (text.length !== query.length && !/^(utf8|binary)/.test(sql.clientCharset().name))
+      throw sqlErrors.notSupportedYet('a character_set_client other than UTF-8 over HTTP');
+    let failure: SqlError | undefined;
+    if (this.#rollbackCause !== undefined) this.#endedTransactions++;
+    this.#rollbackCause = undefined;
+    try {
+      await sql.query(text, writer);
+    } catch (error) {
+      failure = error instanceof SqlError ? error : sqlErrors.unknownError();
+      throw error;
+    } finally {
+      sql.takeStateChanges();
+      if (transaction !== undefined && this.transaction === undefined) {
+        // A condition handler of a stored procedure may have caught the error.
+        this.#rollbackCause = failure ?? (sql.lastAbortCause === lastAbortCause ? undefined : sql.lastAbortCause);
+        if (this.#rollbackCause === undefined) this.#endedTransactions++;
+      }
+    }
+  }
+
+  /** Stops the running statement, and rolls back. */
+  close(): Promise<void> {
+    if (this.#closed === undefined) this.sql.interrupt();
+    this.#closed ??= this.enqueue(async () => this.sql.close());
+    return this.#closed;
+  }
+}

@@ -1,0 +1,88 @@
+/** Decides whether a session can serve another client of the same account, and moves its light state in and out. */
+
+import { canonicalInt } from '../../../engine/index.ts';
+import type { PortableState } from '../../protocol/mysql/session-port.ts';
+import { Diagnostics } from '../../statement/diagnostics.ts';
+import type { Session } from '../state/session.ts';
+
+/** Lists the settings that init_connect may also have changed. Two lists are compared by the identity of their items. */
+function settingsOf({ state, process, login }: Session): readonly unknown[] {
+  const others: unknown[] = [state.planning.bindings, process.resourceGroup, login.access.roleText()];
+  return others.concat(state.variables.values, [...state.userVariables.values.values()]);
+}
+
+function holdsResources(session: Session): boolean {
+  const { transaction, locks, server, identity } = session;
+  return (
+    transaction.inTransaction ||
+    transaction.mode.next?.past !== undefined ||
+    session.xa.branch !== undefined ||
+    session.gtidNext.isExplicit ||
+    session.plans.temporary !== undefined ||
+    session.prepared.hasNamed ||
+    !session.handlers.isEmpty ||
+    !locks.isEmpty ||
+    server.userLocks.namesOf(identity.connectionId).length > 0
+  );
+}
+
+/** Both numbers only grow, so their sum changes whenever one does. */
+function loginGenerationOf({ server }: Session): number {
+  return server.accounts.generation + server.globals.generation;
+}
+
+export function exportState({ state, transaction }: Session, maxWarnings: number): PortableState {
+  const { database, rowCount, foundRows, warningCount } = state;
+  const warnings = state.warnings
+    .slice(0, maxWarnings)
+    .map(({ level, errno, message, sqlState }) => ({ level, errno, message, sqlState }));
+  const { isolation, readOnly } = transaction.mode.next ?? {};
+  const lastInsertId = String(state.lastInsertId);
+  return { database, lastInsertId, rowCount, foundRows, warnings, warningCount, isolation, readOnly };
+}
+
+/** The state of a session right after its login. */
+export class LoginState {
+  readonly #session: Session;
+  readonly #settings: readonly unknown[];
+  readonly #portable: PortableState;
+  readonly #generation: number;
+
+  constructor(session: Session) {
+    this.#session = session;
+    this.#settings = settingsOf(session);
+    this.#portable = exportState(session, 0);
+    this.#generation = loginGenerationOf(session);
+  }
+
+  get hasOwnState(): boolean {
+    if (holdsResources(this.#session)) return true;
+    const now = settingsOf(this.#session);
+    return now.length !== this.#settings.length || now.some((item, at) => item !== this.#settings[at]);
+  }
+
+  get isOutdated(): boolean {
+    return loginGenerationOf(this.#session) !== this.#generation;
+  }
+
+  /** As in a connection, the database need not exist any more. Throws 1044. */
+  importState(imported = this.#portable): void {
+    const { state, access, transaction } = this.#session;
+    const { database, isolation, readOnly } = imported;
+    if (database !== state.database) {
+      if (database !== null) {
+        access.checkDatabase(database);
+        access.setCurrentDatabase(database);
+      }
+      state.enterDatabase(database);
+    }
+    state.lastInsertId = canonicalInt(BigInt.asUintN(64, BigInt(imported.lastInsertId)));
+    state.rowCount = imported.rowCount;
+    state.foundRows = imported.foundRows;
+    state.diagnostics = new Diagnostics();
+    for (const warning of imported.warnings) state.diagnostics.add(warning, imported.warnings.length);
+    state.diagnostics.warningCount = Math.max(imported.warningCount, imported.warnings.length);
+    transaction.mode.forgetNext();
+    transaction.setNext({ ...(isolation && { isolation }), ...(readOnly !== undefined && { readOnly }) });
+  }
+}
