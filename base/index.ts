@@ -106,6 +106,7 @@ export { acceptTlsByRelay } from './env/real/tls-relay.ts';
 export { listenOnSocket } from './env/real/unix-socket.ts';
 export { wallClock } from './env/real/wall-clock.ts';
 export { SeededRandom } from './env/seeded-random.ts';
+export type { PairChange, PairStore, Site, TabChannel } from './env/site.ts';
 export type { ParentThreadLink, Thread } from './env/threads.ts';
 export { TRACE_PARENT_BYTES, type Tracer, traceParentOf } from './env/trace.ts';
 export { unavailableInBrowser } from './env/unavailable.ts';

@@ -5,6 +5,7 @@
  */
 
 import type { Scheduler } from '../scheduler/scheduler.ts';
+import type { Site } from './site.ts';
 import type { Tracer } from './trace.ts';
 
 export interface Env {
@@ -14,6 +15,8 @@ export interface Env {
   readonly disk: Disk;
   readonly network: Network;
   readonly host: Host;
+  /** Present only in a browser. */
+  readonly site?: Site | undefined;
   /** Absent if tracing is disabled. */
   readonly tracer?: Tracer | undefined;
 }

@@ -78,6 +78,8 @@ export interface RegionFeedsOptions {
   readonly oracle: TimestampOracle;
   readonly timers: Timers;
   readonly recentBytes?: number | undefined;
+  /** An upper bound on the commits that were applied before the feeds observe the store, if one is known. */
+  readonly observedAfter?: Ts | undefined;
   readonly waitingBytes?: number | undefined;
 }
 
@@ -118,6 +120,8 @@ export class RegionFeeds implements RegionObserver {
   constructor(options: RegionFeedsOptions) {
     this.#options = options;
     this.#recentWrites = new RecentWrites(options.recentBytes);
+    const { observedAfter: wholeAbove } = options;
+    if (wholeAbove !== undefined) this.#recentWrites.restore({ wholeAbove, entries: [] });
   }
 
   /** Starts to serve subscribers. Before this call, changes are only recorded. */

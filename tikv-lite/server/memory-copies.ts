@@ -3,7 +3,7 @@
 import { composeTs, type Env, type Key, type KeyRange, type KvPair, physicalMsOf, type Ts } from '../../base/index.ts';
 import { RETENTION_KEY, retentionWithFloor } from '../client/retention.ts';
 import { rangeAfterPage } from '../kv/key-tree.ts';
-import type { KvEngine, KvReader, WriteOperation } from '../kv/kv-engine.ts';
+import type { KeyOperation, KvEngine, KvReader, WriteOperation } from '../kv/kv-engine.ts';
 import { MemoryEngine } from '../kv/memory-engine.ts';
 import { dataKey } from '../mvcc/keys.ts';
 import { encodeVersion, valueOfRecord } from '../mvcc/version.ts';
@@ -23,9 +23,17 @@ export function readTimestampFloorMs(engine: MemoryEngine): number {
   return known === undefined ? 0 : Number(Buffer.from(known).toString());
 }
 
-/** Records that `ts` is above all timestamps in the engine. */
+/** Returns the write that records that `ts` is above all timestamps of the data. */
+export function timestampFloorPut(ts: Ts): KeyOperation {
+  return { kind: 'put', key: TIMESTAMP_FLOOR_KEY, value: Buffer.from(String(physicalMsOf(ts) + 1)) };
+}
+
 export function saveTimestampFloor(engine: MemoryEngine, ts: Ts): void {
-  engine.apply([{ kind: 'put', key: TIMESTAMP_FLOOR_KEY, value: Buffer.from(String(physicalMsOf(ts) + 1)) }]);
+  engine.apply([timestampFloorPut(ts)]);
+}
+
+export function allPairsOf(engine: MemoryEngine): readonly KvPair[] {
+  return engine.scan({ start: '' as Key }, Number.POSITIVE_INFINITY, false);
 }
 
 function committedPut({ key, value }: KvPair, commitTs: Ts): WriteOperation {

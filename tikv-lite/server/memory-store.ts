@@ -1,9 +1,19 @@
 /**
- * An in-memory store: one unreplicated region with no Raft log, whose data ends with the process. Proposals are applied
- * synchronously. Everything above `RegionKv` (MVCC, locks, transactions, change feeds) is the same as in any store.
+ * An in-memory store: one unreplicated region with no Raft log. Proposals are applied synchronously, unless they are first
+ * written to a browser's storage. Everything above `RegionKv` (MVCC, locks, transactions, change feeds) is the same as in
+ * any store.
  */
 
-import { type Clock, defined, type KeyRange, NO_TS, type StoreId, type Timers, type Ts } from '../../base/index.ts';
+import {
+  type Clock,
+  defined,
+  type KeyRange,
+  NO_TS,
+  type PairStore,
+  type StoreId,
+  type Timers,
+  type Ts,
+} from '../../base/index.ts';
 import { PdError, type TimestampOracle, TimestampState } from '../../pd/index.ts';
 import { type ClusterView, NO_STATISTICS, type RegionStatus } from '../client/cluster-view.ts';
 import type { ChangeFeed } from '../feed/change-feed.ts';
@@ -11,6 +21,7 @@ import { feedOfStandaloneStore } from '../feed/lone-feed.ts';
 import { RegionFeeds } from '../feed/region-feeds.ts';
 import type { KvReader, WriteOperation } from '../kv/kv-engine.ts';
 import type { MemoryEngine } from '../kv/memory-engine.ts';
+import { toKeyOperations } from '../kv/sorted-batch.ts';
 import { encodeWrite } from '../raftstore/command-codec.ts';
 import { singleReplicaRegion } from '../raftstore/open-store.ts';
 import { INITIAL_INDEX, INITIAL_TERM } from '../raftstore/region.ts';
@@ -18,6 +29,7 @@ import type { RegionReplica } from '../raftstore/region-kv.ts';
 import { RegionHost } from '../txn/region-host.ts';
 import { readTimestampFloorMs, saveTimestampFloor } from './memory-copies.ts';
 import { storeDescriptorOf } from './store-node.ts';
+import { WriteThrough } from './write-through.ts';
 
 export interface MemoryStoreOptions {
   /** The engine that holds the data. The store modifies it. */
@@ -26,6 +38,8 @@ export interface MemoryStoreOptions {
   readonly timers: Timers;
   /** False turns off all caches and shortcuts (see tikv-lite/README.md). The default is true. */
   readonly shortcuts?: boolean | undefined;
+  /** It must have the same contents as `engine`, and receives every change. Without it, the data ends with the process. */
+  readonly durable?: PairStore | undefined;
   /** Delays writes, for tests. */
   readonly delay?: (() => Promise<void> | undefined) | undefined;
 }
@@ -52,12 +66,19 @@ class MemoryRegion implements RegionReplica {
   readonly installation = { count: 0 };
   /** Created for the first subscriber. */
   feeds: RegionFeeds | undefined;
+  /** A timestamp above all commits that were applied while there were no feeds. */
+  unobservedTs: Ts;
+  readonly writeThrough: WriteThrough | undefined;
   readonly #engine: MemoryEngine;
   readonly #delay: MemoryStoreOptions['delay'];
+  readonly #getTs: () => Ts;
 
-  constructor({ engine, delay }: MemoryStoreOptions) {
+  constructor({ engine, delay, durable }: MemoryStoreOptions, getTs: () => Ts) {
     this.#engine = engine;
     this.#delay = delay;
+    this.#getTs = getTs;
+    this.unobservedTs = getTs();
+    this.writeThrough = durable && new WriteThrough(durable, this.regionId, getTs);
   }
 
   read(): KvReader {
@@ -81,6 +102,8 @@ class MemoryRegion implements RegionReplica {
   }
 
   propose(operations: readonly WriteOperation[], onApplied?: () => void): Promise<void> {
+    if (this.writeThrough !== undefined)
+      return this.writeThrough.write(toKeyOperations(operations), () => this.#apply(operations, onApplied));
     const delay = this.#delay?.();
     if (delay !== undefined) return delay.then(() => this.#apply(operations, onApplied));
     this.#apply(operations, onApplied);
@@ -90,10 +113,12 @@ class MemoryRegion implements RegionReplica {
   #apply(operations: readonly WriteOperation[], onApplied: (() => void) | undefined): void {
     this.#engine.apply(operations);
     onApplied?.();
-    this.feeds?.applied(this.regionId, operations, encodeWrite(this.epoch.version, operations));
+    if (this.feeds === undefined) this.unobservedTs = this.#getTs();
+    else this.feeds.applied(this.regionId, operations, encodeWrite(this.epoch.version, operations));
   }
 
-  destroyRange(range: KeyRange): Promise<void> {
+  async destroyRange(range: KeyRange): Promise<void> {
+    await this.writeThrough?.write([{ kind: 'delete-range', range }], () => undefined);
     return this.#engine.destroyRange(range);
   }
 }
@@ -115,7 +140,7 @@ export class MemoryStore {
     const getTs = (): Ts => defined(state.take(state.nowMs(clock)), 'in-memory timestamps are always available');
     this.oracle = { getTs };
     this.host = new RegionHost({ timers, clock, oracle: this.oracle, shortcuts });
-    this.#region = new MemoryRegion(options);
+    this.#region = new MemoryRegion(options, getTs);
     this.host.adoptLeaderRegions([this.#region]);
     this.cluster = singleStoreClusterView(clock);
     this.feed = feedOfStandaloneStore({
@@ -138,6 +163,7 @@ export class MemoryStore {
   async close(): Promise<void> {
     this.#region.feeds?.close();
     this.host.close();
+    await this.#region.writeThrough?.untilIdle();
     await this.#options.engine.close();
   }
 
@@ -145,7 +171,12 @@ export class MemoryStore {
     const region = this.#region;
     if (region.feeds === undefined) {
       const { engine, timers } = this.#options;
-      region.feeds = new RegionFeeds({ host: this.host, oracle: this.oracle, timers });
+      region.feeds = new RegionFeeds({
+        host: this.host,
+        oracle: this.oracle,
+        timers,
+        observedAfter: region.unobservedTs,
+      });
       region.feeds.start({ engine, region: () => region });
     }
     return region.feeds;

@@ -5,6 +5,7 @@ import type { Clock, Env, Host, Random } from '../env.ts';
 import { MemoryDisk } from '../memory-disk.ts';
 import { wallClock } from '../real/wall-clock.ts';
 import { unavailableInBrowser } from '../unavailable.ts';
+import { browserSite } from './browser-site.ts';
 import { performance } from './node-perf-hooks.ts';
 import { clearTimeout, setImmediate, setTimeout } from './node-timers.ts';
 
@@ -55,4 +56,5 @@ export const realEnv: Env = {
   disk: new MemoryDisk(),
   network: { listen: rejectNetworkAccess, connect: rejectNetworkAccess, fetch: rejectNetworkAccess },
   host,
+  site: browserSite,
 };

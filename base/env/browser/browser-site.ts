@@ -1,0 +1,32 @@
+/** The `Site` of a page or a web worker: IndexedDB, Web Locks and broadcast channels. */
+
+import type { Site } from '../site.ts';
+import { storageUnavailable } from '../unavailable.ts';
+import { openIndexedDb } from './indexed-db.ts';
+
+declare const navigator: {
+  readonly locks?: {
+    request(name: string, options: { readonly signal: AbortSignal }, hold: () => Promise<void>): Promise<void>;
+  };
+};
+
+export const browserSite: Site = {
+  openStore: openIndexedDb,
+
+  lock: (name, signal) =>
+    new Promise((resolve, reject) => {
+      if (navigator.locks === undefined) throw storageUnavailable('Web Locks need HTTPS or localhost');
+      navigator.locks
+        .request(name, { signal }, () => new Promise((release) => resolve(release)))
+        .catch((error: unknown) => {
+          if (signal.aborted) resolve(undefined);
+          else reject(storageUnavailable(`Web Locks cannot be used (${error})`));
+        });
+    }),
+
+  openChannel(name, onMessage) {
+    const channel = new BroadcastChannel(name);
+    channel.onmessage = (event) => onMessage(Object(event).data);
+    return { post: (message) => channel.postMessage(message), close: () => channel.close() };
+  },
+};
