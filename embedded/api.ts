@@ -7,8 +7,8 @@ import type { Duplex } from 'node:stream';
 
 export interface ShoalOptions {
   /**
-   * The data directory, in the same format as that of `shoal start`. It is created if needed. By default, data is kept
-   * in memory.
+   * The data directory, in the same format as that of `shoal start`. It is created if needed. In a browser,
+   * 'idb://NAME' is a database in IndexedDB that all tabs share. By default, data is kept in memory.
    */
   readonly dataDir?: string;
   /** The database that is created and selected. The default is 'test'. */
@@ -100,6 +100,30 @@ export interface Queryable {
 export interface Session extends Queryable, AsyncDisposable {
   /** Closes the connection and rolls back any open transaction. */
   close(): Promise<void>;
+}
+
+/** One state of a live query. All rows are from one snapshot of the database. */
+export interface LiveResult<Row = Record<string, unknown>> {
+  /** It is 'loading' only before the first result. */
+  readonly status: 'loading' | 'ready' | 'error';
+  /** There are none unless the status is 'ready'. */
+  readonly rows: readonly Row[];
+  readonly fields: readonly Field[];
+  readonly error: Error | undefined;
+}
+
+/**
+ * A query that runs while it has subscribers, and again after each commit that may change its result. `for await` yields
+ * the results, and throws if the query fails. Both functions work without their object, as `useSyncExternalStore` needs.
+ */
+export interface LiveQuery<Row = Record<string, unknown>> extends AsyncIterable<LiveResult<Row>> {
+  /**
+   * Calls `listener` with the current result and with each different one, and returns the function that unsubscribes.
+   * While a promise that the listener has returned is pending, only the newest result is kept for it.
+   */
+  readonly subscribe: (listener: (result: LiveResult<Row>) => unknown) => () => void;
+  /** Returns the latest result. It is the same object until the result changes. */
+  readonly getSnapshot: () => LiveResult<Row>;
 }
 
 /** The options to pass to `mysql2.createPool` or `createConnection`, or to any library that is built on mysql2. */

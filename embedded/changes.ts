@@ -15,6 +15,7 @@ import {
 import { isRecordKey, type TimeZone, tableIdOfKey } from '../engine/index.ts';
 import { databasesAt } from '../sql/index.ts';
 import { readRetention } from '../tikv-lite/index.ts';
+import { feedCatchUp } from './catch-up.ts';
 import type { Change, ChangeToken, TableChange, TableChangesOptions } from './change-events.ts';
 import { applyDefinitions, type RowEvent, rowEvents, tableEvents } from './ddl-changes.ts';
 import { hostApplicationTask, keepAlive, unfakedTimers } from './environment.ts';
@@ -37,7 +38,7 @@ interface ChangePosition {
 interface StreamOptions {
   readonly instance: Pick<Instance, 'storage' | 'feed' | 'statementListeners'>;
   readonly zone: TimeZone;
-  readonly from: ChangePosition;
+  readonly from: ChangeToken;
   readonly ddl: boolean;
   readonly closed: Promise<void>;
 }
@@ -59,7 +60,7 @@ function parseToken(token: ChangeToken): ChangePosition {
  */
 export async function* streamChanges(options: StreamOptions): AsyncGenerator<Change | TableChange> {
   // Changes with the token's own commit timestamp are read again, and those already delivered are skipped.
-  const progress = { deliveredTs: (options.from.commitTs - 1n) as Ts, isClosed: false };
+  const progress = { deliveredTs: (parseToken(options.from).commitTs - 1n) as Ts, isClosed: false };
   void options.closed.then(() => {
     progress.isClosed = true;
   });
@@ -85,30 +86,12 @@ async function schemaAt(storage: Instance['storage'], ts: Ts): Promise<TrackedSc
   return new TrackedSchema(databases.values());
 }
 
-/**
- * Returns a function that keeps the process alive until a later call of `wait` has ended. The timers of the feed do not,
- * so the process could otherwise exit before a committed change is delivered.
- */
-function coalescedKeepAlive(wait: () => Promise<void>): () => void {
-  let requests = 0;
-  const run = async (): Promise<void> => {
-    while (requests > 0) {
-      await pause(unfakedTimers, CATCH_UP_INTERVAL_MS);
-      const served = requests;
-      await wait().catch(reportIfBug);
-      requests -= served;
-    }
-  };
-  return () => {
-    if (requests++ === 0) void keepAlive.during(run());
-  };
-}
-
 async function* followFeed(
   options: StreamOptions,
   progress: { deliveredTs: Ts; readonly isClosed: boolean },
 ): AsyncGenerator<Change | TableChange> {
   const { storage, feed, statementListeners } = options.instance;
+  const from = parseToken(options.from);
   const after = progress.deliveredTs;
   const schema = await keepAlive.during(schemaAt(storage, after));
   const files = new TemporaryFiles(realEnv.disk, {
@@ -142,7 +125,7 @@ async function* followFeed(
       wakeUp.resolve();
     },
   });
-  const catchUp = coalescedKeepAlive(async () => subscription.waitForResolvedTs(await storage.currentTs()));
+  const catchUp = feedCatchUp(subscription, storage, () => pause(unfakedTimers, CATCH_UP_INTERVAL_MS));
   statementListeners.add(catchUp);
   void options.closed.then(() => {
     subscription.close();
@@ -158,7 +141,7 @@ async function* followFeed(
       if (transaction === undefined) {
         await wakeUp.promise;
         wakeUp = withResolvers();
-      } else yield* changesInTransaction(transaction, schema, options);
+      } else yield* changesInTransaction(transaction, schema, from, options);
     }
   } finally {
     statementListeners.delete(catchUp);
@@ -171,7 +154,8 @@ async function* followFeed(
 async function* changesInTransaction(
   transaction: CommittedTransaction,
   schema: TrackedSchema,
-  { instance, zone, from, ddl }: StreamOptions,
+  from: ChangePosition,
+  { instance, zone, ddl }: StreamOptions,
 ): AsyncGenerator<Change | TableChange> {
   const { commitTs, startTs } = transaction;
   const isKnown = commitTs === from.commitTs && startTs === from.startTs;
@@ -217,15 +201,13 @@ function changeOf({ key, before, after }: KeyChange, schema: TrackedSchema, zone
   };
 }
 
-/** @internal */
-export async function resolveStartPosition(
+/** Validates the token of the options, or returns one that stands for the present. @internal */
+export async function resolveStartToken(
   { storage }: Pick<Instance, 'storage'>,
   { from, ddl }: Partial<TableChangesOptions>,
-): Promise<ChangePosition> {
-  const position = from === undefined ? undefined : parseToken(from);
-  if (position?.countsTableEvents === true && ddl !== true)
+): Promise<ChangeToken> {
+  if (from === undefined) return `${(await storage.currentTs()) + 1n}-0-0`;
+  if (parseToken(from).countsTableEvents && ddl !== true)
     throw new TypeError('resuming from this token requires the option ddl: true');
-  if (position !== undefined) return position;
-  const now = await storage.currentTs();
-  return { commitTs: (now + 1n) as Ts, startTs: 0n as Ts, count: 0, countsTableEvents: false };
+  return from;
 }

@@ -44,7 +44,14 @@ export function createOptionsOf(first: unknown, second: unknown): CreateOptions 
     throw new RangeError("mysqlVersion must be the string '8.0' or '8.4'");
   checkMemoryBudget(options.memoryBudgetMb);
   const directory = directoryOf(hasPath ? first : dataDir);
+  if (browserStorageName(directory) !== undefined && (options.now ?? options.seed) !== undefined)
+    throw new TypeError('now and seed cannot be used with idb://, because statements may run in another tab');
   return directory === undefined ? options : { ...options, dataDir: directory };
+}
+
+/** Returns the NAME of `idb://NAME`, or undefined for any other place. @internal */
+export function browserStorageName(dataDir: string | undefined): string | undefined {
+  return /^idb:\/\/(.*)$/is.exec(dataDir ?? '')?.[1];
 }
 
 function isUrl(value: unknown): value is URL {
@@ -58,8 +65,12 @@ function directoryOf(place: unknown): string | undefined {
   if (typeof text !== 'string' || text === '') throw new TypeError('dataDir must be the path of a directory');
   const scheme = /^([a-z][a-z0-9+.-]+):\/\//i.exec(text)?.[1]?.toLowerCase();
   if (scheme === 'memory' || text === ':memory:') return undefined;
-  if (runtime === 'browser')
-    throw unavailableInBrowser('dataDir', 'To keep the data, store the result of snapshot.toBytes().');
+  if (scheme === 'idb') {
+    if (runtime !== 'browser') throw new TypeError('idb:// needs a browser; here, dataDir is the path of a directory');
+    if (browserStorageName(text) === '') throw new TypeError('idb:// must be followed by the name of the database');
+    return text;
+  }
+  if (runtime === 'browser') throw unavailableInBrowser('A data directory', "To keep the data, use 'idb://NAME'.");
   if (scheme === undefined) return text;
   if (scheme !== 'file') throw new TypeError(`dataDir must be the path of a directory, not a ${scheme}:// URL`);
   return text.startsWith('file://.') ? text.slice('file://'.length) : fileURLToPath(text);

@@ -62,5 +62,20 @@ export function withCallerStack(error: unknown, caller: CallerStack): unknown {
   return error;
 }
 
+/** The error that mysql2 reports for a lost connection, for sessions that have no socket. @internal */
+export class ConnectionLost extends Error {
+  override readonly name = 'ConnectionLost';
+  readonly code = 'PROTOCOL_CONNECTION_LOST';
+
+  constructor(cause = 'The server closed the connection.') {
+    super(`Connection lost: ${cause}`);
+  }
+}
+
+/** @internal */
+export function databaseClosed(): Error {
+  return new Error('the database is closed');
+}
+
 /** A TypeError for invalid arguments of a statement, as opposed to one that a bug causes. @internal */
 export class ArgumentError extends TypeError {}

@@ -3,6 +3,8 @@ export type { ImportFormat, ImportOptions, ImportProgress, ImportResult } from '
 export type {
   Field,
   Listening,
+  LiveQuery,
+  LiveResult,
   Mysql2Options,
   Parameter,
   Queryable,

@@ -1,6 +1,6 @@
 /**
  * A running embedded database: storage, timestamp oracle and SQL layer in this process, with the data in memory or in a
- * directory. Applications use it through the `Shoal` class, whose `reset` method replaces the instance with a new one.
+ * directory. `LocalBackend` wraps it, and replaces it with a new one at a reset.
  */
 
 import { join } from 'node:path';
@@ -8,6 +8,7 @@ import {
   createLogger,
   type Env,
   type MemoryBudget,
+  type PairStore,
   pause,
   type Random,
   ResourceStack,
@@ -29,7 +30,14 @@ import {
   SourceDecoder,
 } from '../binlog/index.ts';
 import type { TimestampOracle } from '../pd/index.ts';
-import { MySqlServer, openSql, type SessionFactory, type SqlLayer } from '../sql/index.ts';
+import {
+  type HttpEndpoint,
+  MySqlServer,
+  openSql,
+  type ReusableSession,
+  type SessionFactory,
+  type SqlLayer,
+} from '../sql/index.ts';
 import {
   type ChangeFeed,
   type ClusterView,
@@ -51,6 +59,7 @@ import type { ShoalOptions } from './api.ts';
 import { embeddedEnv, unfakedTimers } from './environment.ts';
 import type { Faults } from './faults.ts';
 import { embeddedBudget } from './memory.ts';
+import { ReadWatches } from './read-watches.ts';
 import { withSeededUuids } from './seeded-uuids.ts';
 import { wrapSessions } from './session-wrapper.ts';
 import { withInjectedDelay } from './slow-disk.ts';
@@ -59,6 +68,8 @@ import { bundledWorkerLauncher } from './worker-threads.ts';
 export interface InstanceOptions extends Omit<ShoalOptions, 'dataDir'> {
   /** A data directory or an in-memory engine. The instance modifies it. */
   readonly place: string | MemoryEngine;
+  /** The browser's storage, from which an in-memory engine was loaded. */
+  readonly durable?: PairStore;
   readonly timeZone: string;
   readonly faults: Faults;
 }
@@ -66,10 +77,13 @@ export interface InstanceOptions extends Omit<ShoalOptions, 'dataDir'> {
 export interface Instance {
   readonly sql: SqlLayer;
   /** The factory of all sessions, so that all clients are counted and disconnected together. */
-  readonly sessions: SessionFactory;
+  readonly sessions: SessionFactory<ReusableSession>;
   readonly server: MySqlServer;
   /** The open connections that bypass `server`. They are closed with the instance. */
   readonly connections: Set<{ close(): Promise<void> }>;
+  /** The handlers of `db.fetch`, one for each tab that uses it. They are closed with the instance. */
+  readonly httpEndpoints: Map<string, HttpEndpoint>;
+  readonly readWatches: ReadWatches;
   /** These are called after each statement of any client. */
   readonly statementListeners: Set<() => void>;
   readonly storage: LocalStorage;
@@ -124,10 +138,10 @@ function storeInMemory(
   opened: ResourceStack,
 ): StorageBackend {
   const { clock, timers } = env;
-  const { faults, shortcuts } = options;
+  const { faults, shortcuts, durable } = options;
   const delay = (): Promise<void> | undefined =>
     faults.diskDelayMs > 0 ? pause(unfakedTimers, faults.diskDelayMs) : undefined;
-  const store = opened.add(new MemoryStore({ engine, clock, timers, delay, shortcuts }));
+  const store = opened.add(new MemoryStore({ engine, clock, timers, delay, shortcuts, durable }));
   const { host, oracle, cluster, feed } = store;
   return { host, oracle, cluster, feed, copy: () => store.copy() };
 }
@@ -259,10 +273,15 @@ async function open(options: InstanceOptions, opened: ResourceStack): Promise<In
     await new Promise<void>((resolve) => timers.nextTurn(resolve));
   });
   const connections: Instance['connections'] = new Set();
+  const httpEndpoints: Instance['httpEndpoints'] = new Map();
   // All statements are interrupted before any lock is released, so that no waiting statement goes on to commit.
-  opened.add({ close: async () => void (await Promise.all([...connections].map((it) => it.close()))) });
+  opened.add({
+    close: async () => void (await Promise.all([...connections, ...httpEndpoints.values()].map((it) => it.close()))),
+  });
   return {
     connections,
+    httpEndpoints,
+    readWatches: new ReadWatches({ catalog: sql.catalog, storage, feed, statementListeners }),
     statementListeners,
     sql,
     sessions,

@@ -27,6 +27,12 @@ export function bindInZone(values: readonly CapturedParameter[], zone: TimeZone)
   });
 }
 
+/** The inverse of `captureParameter`. */
+export function plainValueOf(captured: CapturedParameter): unknown {
+  if ('epochMs' in captured) return new Date(captured.epochMs);
+  return captured.value instanceof Decimal ? BigInt(String(captured.value)) : captured.value;
+}
+
 function invalidValue(what: string): ArgumentError {
   return new ArgumentError(`${what} is not a valid SQL value; pass null for NULL`);
 }

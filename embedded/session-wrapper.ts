@@ -5,28 +5,20 @@
 
 import { chain, isPromise, type ValueOrPromise, withFinally } from '../base/index.ts';
 import { sqlErrors } from '../engine/index.ts';
-import type { ResultWriter, SessionFactory, SqlSession } from '../sql/index.ts';
+import type { ResultWriter, ReusableSession, SessionFactory } from '../sql/index.ts';
 import { hostApplicationTask, keepAlive } from './environment.ts';
+import { ConnectionLost } from './errors.ts';
 import type { Faults } from './faults.ts';
-
-/** The error that mysql2 reports for a lost connection, for sessions that have no socket. */
-class ConnectionLost extends Error {
-  override readonly name = 'ConnectionLost';
-  readonly code = 'PROTOCOL_CONNECTION_LOST';
-  constructor() {
-    super('Connection lost: The server closed the connection.');
-  }
-}
 
 const DISCARDING_WRITER: ResultWriter = { ok: () => {}, columns: () => {}, rows: () => {}, end: () => {} };
 
 /** Wraps a session factory. `cut` closes a connection without a response, and `afterStatement` is called as each statement ends. */
 export function wrapSessions(
-  sessions: SessionFactory,
+  sessions: SessionFactory<ReusableSession>,
   faults: Faults,
   cut: (connectionId: number) => void,
   afterStatement: () => void,
-): SessionFactory {
+): SessionFactory<ReusableSession> {
   return {
     newConnectionId: sessions.newConnectionId,
     findAccount: (user, host) => sessions.findAccount(user, host),
@@ -40,7 +32,12 @@ export function wrapSessions(
   };
 }
 
-function wrapSession(session: SqlSession, lose: () => void, faults: Faults, afterStatement: () => void): SqlSession {
+function wrapSession(
+  session: ReusableSession,
+  lose: () => void,
+  faults: Faults,
+  afterStatement: () => void,
+): ReusableSession {
   const query = session.query.bind(session);
   const prepare = session.prepare.bind(session);
   const execute = session.execute.bind(session);

@@ -1,7 +1,7 @@
 /** The application's handle of a separate connection. */
 
 import type { Result, Session } from './api.ts';
-import type { Connection } from './connection.ts';
+import type { Connection } from './backend.ts';
 import { type Query, Statements } from './statements.ts';
 
 export class SessionHandle extends Statements implements Session {

@@ -1,47 +1,49 @@
-/** `Shoal`, the embedded database that an application holds. It wraps an instance, which `reset` replaces. */
+/** `Shoal`, the embedded database that an application holds. */
 
 import type { Duplex } from 'node:stream';
-import { runtime, unavailableInBrowser, withResolvers } from '../base/index.ts';
-import { findTimeZone, type TimeZone } from '../engine/index.ts';
+import { realEnv, runtime, unavailableInBrowser } from '../base/index.ts';
+import { findTimeZone } from '../engine/index.ts';
 import type { ImportOptions, ImportResult } from '../importer/api.ts';
 import { quoteIdentifier } from '../sql/index.ts';
-import { expireHistory, MemoryEngine } from '../tikv-lite/index.ts';
-import type { Listening, Mysql2Options, Queryable, Result, Session, ShoalOptions } from './api.ts';
+import { expireHistory, type MemoryEngine } from '../tikv-lite/index.ts';
+import type {
+  Listening,
+  LiveQuery,
+  Mysql2Options,
+  Parameter,
+  Queryable,
+  QueryOptions,
+  Result,
+  Session,
+} from './api.ts';
+import type { Backend, Connection } from './backend.ts';
 import type { Change, ChangesOptions, TableChange, TableChangesOptions } from './change-events.ts';
-import { resolveStartPosition, streamChanges } from './changes.ts';
-import { Connection } from './connection.ts';
-import { type CreateOptions, createOptionsOf } from './create-options.ts';
+import { browserStorageName, type CreateOptions, createOptionsOf } from './create-options.ts';
 import { keepAlive } from './environment.ts';
-import { fromDriverError } from './errors.ts';
+import { databaseClosed, fromDriverError } from './errors.ts';
 import { Faults } from './faults.ts';
-import { type Instance, openInstance } from './instance.ts';
+import { fetchFrom } from './fetch.ts';
 import { closeWhenUnreachable, ownedBy, retain } from './lifetime.ts';
 import { openListener } from './listener.ts';
+import { RunningLiveQuery } from './live-query.ts';
+import { LocalBackend, type Settings } from './local-backend.ts';
+import { MainConnection } from './main-connection.ts';
 import { mysql2Zone } from './mysql2-zone.ts';
-import { initializeDirectory, stageReplacement } from './restore-directory.ts';
 import { SessionHandle } from './session.ts';
 import { decodedSnapshotOf, type Snapshot, snapshotOf } from './snapshot.ts';
-import { type Query, Statements } from './statements.ts';
+import { type Query, queryOf, Statements } from './statements.ts';
 import { streamPair } from './stream-pair.ts';
+import { SharedBackend } from './tabs/shared-backend.ts';
 import { runTransaction } from './transaction.ts';
 
 const DEFAULT_DATABASE = 'test';
 const MAX_IDLE_CONNECTIONS = 16;
 const warnedTimeZones = new Set<string>();
 
-interface Settings extends ShoalOptions {
-  readonly database: string;
-  readonly timeZone: string;
-  readonly zone: TimeZone;
-  readonly faults: Faults;
-}
-
 export class Shoal extends Statements implements AsyncDisposable {
   readonly #settings: Settings;
-  #instance: Instance;
-  #mainConnection: Connection;
-  /** This is pending while a lost main connection is being replaced. */
-  #reconnecting: Promise<Connection> | undefined;
+  readonly #backend: Backend;
+  #mainConnection: MainConnection;
   /** The snapshot that `reset` restores by default. */
   readonly #initialSnapshot: Snapshot | undefined;
   /** The idle connections that `transaction` reuses. */
@@ -50,22 +52,20 @@ export class Shoal extends Statements implements AsyncDisposable {
   #closed: Promise<void> | undefined;
   /** Resolves when the running reset has succeeded or failed. */
   #resetting: Promise<void> | undefined;
-  /** Ends the open change streams. */
-  #changeStreamsEnd = withResolvers();
 
-  private constructor(settings: Settings, instance: Instance, main: Connection, origin: Snapshot | undefined) {
+  private constructor(settings: Settings, backend: Backend, main: MainConnection, origin: Snapshot | undefined) {
     super();
-    if (!(main instanceof Connection)) throw new TypeError('use await Shoal.create() instead of new Shoal()');
+    if (!(main instanceof MainConnection)) throw new TypeError('use await Shoal.create() instead of new Shoal()');
     this.#settings = settings;
-    this.#instance = instance;
+    this.#backend = backend;
     this.#mainConnection = main;
     this.#initialSnapshot = origin;
-    if (settings.dataDir === undefined) closeWhenUnreachable(this, instance);
+    if (settings.dataDir === undefined) closeWhenUnreachable(this, backend);
   }
 
   /**
-   * Takes options, or the path of a data directory and further options. Rejects when the directory belongs to another program, is in
-   * use, or was written by a newer version.
+   * Takes options, or the path of a data directory and further options. In a browser, the path is 'idb://NAME'. Rejects
+   * when the directory belongs to another program, is in use, or was written by a newer version.
    */
   static create(options?: CreateOptions): Promise<Shoal>;
   static create(dataDir: string | URL, options?: Omit<CreateOptions, 'dataDir'>): Promise<Shoal>;
@@ -79,26 +79,25 @@ export class Shoal extends Statements implements AsyncDisposable {
     const zone = findTimeZone(timeZone);
     if (zone === undefined) throw new RangeError(`there is no time zone called ${timeZone}`);
     const settings: Settings = { ...options, database, timeZone, zone, faults: new Faults() };
-    if (dataDir !== undefined && source !== undefined) await initializeDirectory(dataDir, source.data);
-    const instance = await openInstance({ ...settings, place: dataDir ?? source?.data.copy() ?? new MemoryEngine() });
+    const backend = await openBackend(settings, source?.data);
     try {
-      const main = await openMainConnection(instance, settings, currentDatabase);
-      const origin = from ?? (dataDir === undefined ? snapshotOf(await instance.copy(), database) : undefined);
-      return new Shoal(settings, instance, main, origin);
+      const main = await openMainConnection(backend, settings, currentDatabase);
+      const origin = from ?? (dataDir === undefined ? snapshotOf(await backend.copy(), database) : undefined);
+      return new Shoal(settings, backend, main, origin);
     } catch (error) {
-      await instance.close();
+      await backend.close();
       throw error;
     }
   }
 
   /** @internal */
   runQuery<Row>(query: Query): Promise<Result<Row>> {
-    return this.#onMainConnection((main) => main.runQuery<Row>(query));
+    return this.#onMainConnection(query.text, (main) => main.runQuery<Row>(query));
   }
 
   /** @internal */
   runScript(script: string | Uint8Array): Promise<void> {
-    return this.#onMainConnection((main) => main.runScript(script));
+    return this.#onMainConnection(script, (main) => main.runScript(script));
   }
 
   /**
@@ -116,8 +115,10 @@ export class Shoal extends Statements implements AsyncDisposable {
   }
 
   #takeConnection(): Connection | Promise<Connection> {
-    const database = this.#currentDatabase() ?? null;
-    const at = this.#idleConnections.findLastIndex((idle) => !idle.isClosed && idle.status.database === database);
+    const { database } = this.#mainConnection;
+    const at = this.#idleConnections.findLastIndex(
+      ({ isClosed, state }) => !isClosed && state.hasDatabase && state.database === database,
+    );
     return at < 0 ? this.#openConnection() : (this.#idleConnections.splice(at, 1)[0] as Connection);
   }
 
@@ -127,13 +128,44 @@ export class Shoal extends Statements implements AsyncDisposable {
   }
 
   #openConnection(): Promise<Connection> {
-    return Connection.open(this.#instance, this.#currentDatabase());
+    return this.#backend.connect(this.#mainConnection.database);
   }
 
-  #currentDatabase(): string | undefined {
+  /**
+   * Returns a query that delivers its result, and a new one after each commit that changes it. It uses the current
+   * database of `query`. Throws TypeError for invalid values, and for a statement that is not a query.
+   */
+  live<Row = Record<string, unknown>>(
+    sql: string,
+    parameters?: readonly Parameter[],
+    options?: { readonly rowMode?: 'object' },
+  ): LiveQuery<Row>;
+  live<Row = unknown[]>(
+    sql: string,
+    parameters: readonly Parameter[] | undefined,
+    options: QueryOptions,
+  ): LiveQuery<Row>;
+  live(sql: string, parameters?: readonly Parameter[], options?: QueryOptions): LiveQuery<unknown> {
+    if (this.#closed !== undefined) throw databaseClosed();
     const { database } = this.#mainConnection;
-    return database !== undefined && this.#instance.sql.catalog.snapshot().hasDatabase(database) ? database : undefined;
+    const connect = (): Promise<Connection | undefined> =>
+      this.#runWhenReady(() => this.#backend.connect(database)).catch((error: unknown) => {
+        if (this.#closed === undefined) throw error;
+        return undefined;
+      });
+    return new RunningLiveQuery(connect, queryOf(sql, parameters, options));
   }
+
+  /**
+   * Serves SQL over HTTP without a socket. Pass it as the `fetch` option of `@planetscale/database` or of an ORM's
+   * PlanetScale adapter, with a URL such as 'http://root@localhost'.
+   */
+  readonly fetch = async (input: string | URL | Request, init?: RequestInit): Promise<Response> =>
+    fetchFrom(
+      (request) => this.#runWhenReady(() => keepAlive.during(this.#backend.fetch(request))),
+      this.#settings.database,
+      new Request(input, init),
+    );
 
   /**
    * Streams every committed row change in commit order, until the loop is left or the database is closed. It includes
@@ -142,19 +174,14 @@ export class Shoal extends Statements implements AsyncDisposable {
   changes(options: TableChangesOptions): AsyncIterable<Change | TableChange>;
   changes(options?: ChangesOptions): AsyncIterable<Change>;
   changes(options: Partial<TableChangesOptions> = {}): AsyncIterable<Change | TableChange> {
-    const { zone } = this.#settings;
-    const { ddl = false } = options;
-    const started = this.#runWhenReady(async () => {
-      const [instance, closed] = [this.#instance, this.#changeStreamsEnd.promise];
-      return { instance, zone, ddl, closed, from: await resolveStartPosition(instance, options) };
-    });
+    const started = this.#runWhenReady(() => this.#backend.changes(options));
     void Promise.allSettled([started]);
     const retainDatabase = (): (() => void) => retain(this);
     return {
       async *[Symbol.asyncIterator]() {
         const release = retainDatabase();
         try {
-          yield* streamChanges(await started);
+          yield* (await started).stream();
         } finally {
           release();
         }
@@ -180,6 +207,7 @@ export class Shoal extends Statements implements AsyncDisposable {
 
   /** Fault injection, for testing retries. */
   get faults(): Faults {
+    if (isShared(this.#settings)) throw unavailableInBrowser('db.faults with idb://', 'Use a database in memory.');
     return this.#settings.faults;
   }
 
@@ -204,7 +232,7 @@ export class Shoal extends Statements implements AsyncDisposable {
   async listen(portOrPath: number | string = 0): Promise<Listening> {
     if (runtime === 'browser') throw unavailableInBrowser('db.listen()');
     const { database } = this.#settings;
-    const accept = this.#accept.bind(this);
+    const accept = (client: Duplex, isUnixSocket: boolean): void => this.#backend.accept(client, isUnixSocket);
     const listener = await this.#runWhenReady(() => openListener(portOrPath, { database, accept }));
     const close = (): Promise<void> => {
       this.#listeners.delete(listening);
@@ -224,13 +252,13 @@ export class Shoal extends Statements implements AsyncDisposable {
   }
 
   #copy(): Promise<MemoryEngine> {
-    return this.#runWhenReady(() => keepAlive.during(this.#instance.copy()));
+    return this.#runWhenReady(() => keepAlive.during(this.#backend.copy()));
   }
 
   /** Opens an in-memory copy of the database. */
   async fork(): Promise<Shoal> {
     const { dataDir: _, ...settings } = this.#settings;
-    const current = this.#currentDatabase();
+    const current = this.#mainConnection.database;
     const from = snapshotOf(await this.#copy(), settings.database);
     return keepAlive.during(Shoal.#create({ ...settings, from }, current));
   }
@@ -252,28 +280,9 @@ export class Shoal extends Statements implements AsyncDisposable {
   }
 
   async #reset(to: Snapshot): Promise<void> {
-    const { data } = decodedSnapshotOf(to);
-    const { dataDir } = this.#settings;
-    const before = this.#instance;
-    // In memory, both instances are briefly open. A directory can be open only once, so the old instance closes first.
-    if (dataDir !== undefined) {
-      await stageReplacement(dataDir, data);
-      this.#endChangeStreams();
-      await before.close();
-    }
-    const instance = await openInstance({ ...this.#settings, place: dataDir ?? data.copy() });
-    this.#mainConnection = await openMainConnection(instance, this.#settings);
-    this.#instance = instance;
+    await this.#backend.reset(decodedSnapshotOf(to).data);
+    this.#mainConnection = await openMainConnection(this.#backend, this.#settings);
     this.#idleConnections = [];
-    if (dataDir !== undefined) return;
-    closeWhenUnreachable(this, instance);
-    this.#endChangeStreams();
-    await before.close();
-  }
-
-  #endChangeStreams(): void {
-    this.#changeStreamsEnd.resolve();
-    this.#changeStreamsEnd = withResolvers();
   }
 
   /** Stops running statements and releases the files. The process can exit without this call. */
@@ -288,57 +297,45 @@ export class Shoal extends Statements implements AsyncDisposable {
 
   async #close(): Promise<void> {
     await this.#resetting;
-    this.#changeStreamsEnd.resolve();
     for (const listening of this.#listeners) await listening.close();
     closeWhenUnreachable(this, undefined);
-    await this.#instance.close();
+    await this.#backend.close();
   }
 
-  /** Calls `work` with the connection of `query` and `run`, and reopens that first if it was closed. */
-  #onMainConnection<T>(work: (main: Connection) => Promise<T>): Promise<T> {
-    const isReady = !this.#mainConnection.isClosed && this.#closed === undefined && this.#resetting === undefined;
-    if (isReady) return work(this.#mainConnection);
-    return this.#runWhenReady(() => {
-      if (!this.#mainConnection.isClosed) return work(this.#mainConnection);
-      this.#reconnecting ??= this.#reconnect();
-      return this.#reconnecting.then(work);
-    });
-  }
-
-  async #reconnect(): Promise<Connection> {
-    try {
-      this.#mainConnection = await this.#openConnection();
-      return this.#mainConnection;
-    } finally {
-      this.#reconnecting = undefined;
-    }
+  /** Calls `work`, which runs `sql`, with the connection of `query` and `run`. */
+  #onMainConnection<T>(sql: string | Uint8Array, work: (main: Connection) => Promise<T>): Promise<T> {
+    if (this.#closed === undefined && this.#resetting === undefined) return this.#mainConnection.run(sql, work);
+    return this.#runWhenReady(() => this.#mainConnection.run(sql, work));
   }
 
   #runWhenReady<T>(work: () => Promise<T>): Promise<T> {
-    if (this.#closed !== undefined) return Promise.reject(new Error('the database is closed'));
+    if (this.#closed !== undefined) return Promise.reject(databaseClosed());
     if (this.#resetting !== undefined) return this.#resetting.then(() => this.#runWhenReady(work));
     return work().finally(retain(this));
   }
 
   #connect(): Duplex {
     const [client, server] = streamPair();
-    this.#accept(server);
+    this.#backend.accept(server, false);
     return ownedBy(this, client);
-  }
-
-  #accept(client: Duplex, isUnixSocket = false): void {
-    if (this.#resetting === undefined) this.#instance.server.accept(client, isUnixSocket);
-    else void this.#resetting.then(() => this.#instance.server.accept(client, isUnixSocket));
   }
 }
 
+function isShared({ dataDir }: Settings): boolean {
+  return browserStorageName(dataDir) !== undefined;
+}
+
+async function openBackend(settings: Settings, initial: MemoryEngine | undefined): Promise<Backend> {
+  const [{ site }, name] = [realEnv, browserStorageName(settings.dataDir)];
+  if (site !== undefined && name !== undefined) return new SharedBackend(site, name, settings, initial);
+  return LocalBackend.open(settings.dataDir, settings, initial);
+}
+
 /** Opens the connection of `query` and `run`, after creating the default database if necessary. */
-async function openMainConnection(instance: Instance, { database }: Settings, current = database): Promise<Connection> {
-  const { catalog } = instance.sql;
-  if (!catalog.snapshot().hasDatabase(database)) {
-    const first = await Connection.open(instance, undefined);
-    await first.runScript(`CREATE DATABASE ${quoteIdentifier(database)}`);
-    await first.close();
-  }
-  return Connection.open(instance, current);
+async function openMainConnection(backend: Backend, settings: Settings, current?: string): Promise<MainConnection> {
+  const { database } = settings;
+  await backend.createDatabaseIfMissing(database);
+  const connection = await backend.connect(current ?? database);
+  if (!connection.state.hasDatabase) await connection.runScript(`USE ${quoteIdentifier(database)}`);
+  return new MainConnection(backend, connection, isShared(settings));
 }

@@ -8,7 +8,7 @@ import { readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import { deflateRaw, inflateRaw } from 'node:zlib';
 import { type Key, type KvPair, realEnv, runtime, unavailableInBrowser } from '../base/index.ts';
-import { MemoryEngine } from '../tikv-lite/index.ts';
+import { allPairsOf, MemoryEngine } from '../tikv-lite/index.ts';
 import { keepAlive } from './environment.ts';
 import { compacted } from './snapshot-compaction.ts';
 import { readFormat1Snapshot } from './snapshot-with-log.ts';
@@ -21,7 +21,6 @@ const MAGIC = 'SHOALSNP';
  */
 export const FORMAT = 4;
 const HEADER_BYTES = MAGIC.length + 4;
-const FULL_SCAN = { start: '' as Key };
 /** Level 1 already shrinks the data a lot and is five times as fast as the default. */
 const COMPRESSION = { level: 1 };
 
@@ -46,7 +45,7 @@ const decodedSnapshots = new WeakMap<Snapshot, DecodedSnapshot>();
 export class Snapshot {
   private constructor() {}
 
-  /** Returns the contents of a snapshot file, for example to keep them in a browser's IndexedDB. */
+  /** Returns the contents of a snapshot file. */
   async toBytes(): Promise<UnsharedBytes> {
     return keepAlive.during(encode(decodedSnapshotOf(this)));
   }
@@ -107,7 +106,7 @@ export function decodedSnapshotOf(snapshot: Snapshot): DecodedSnapshot {
 }
 
 async function encode({ data, database }: DecodedSnapshot): Promise<UnsharedBytes> {
-  const pairs = (await compacted(data)).scan(FULL_SCAN, Number.MAX_SAFE_INTEGER, false);
+  const pairs = allPairsOf(await compacted(data));
   const contents: Contents = { database, pairs: pairs.length };
   const parts: Uint8Array[] = [...lengthPrefixed(Buffer.from(JSON.stringify(contents)))];
   for (const { key, value } of pairs)

@@ -10,7 +10,8 @@ export interface Query extends ExpandedSql {
   readonly rowMode: 'object' | 'array';
 }
 
-function queryOf(sql: unknown, parameters: unknown = [], options: unknown = {}): Query {
+/** @internal */
+export function queryOf(sql: unknown, parameters: unknown = [], options: unknown = {}): Query {
   if (typeof sql !== 'string') {
     const isTemplate = Array.isArray(sql) && 'raw' in sql;
     throw new ArgumentError(isTemplate ? 'use sql`…` for a tagged template' : 'the statement must be a string');

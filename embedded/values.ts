@@ -32,7 +32,7 @@ export function jsValueConverter(type: FieldType, zone: TimeZone): JsValueConver
       return type.name === 'float' ? (value) => Number(textOf(value)) : (value) => value;
     case 'bytes':
       if (type.vector !== undefined) return (value) => unpackVector(value as Uint8Array);
-      if (type.geometry !== undefined) return (value) => geometryOf(value as Uint8Array);
+      if (type.geometry !== undefined) return (value) => withCoordinates(Buffer.from(value as Uint8Array));
       return type.charset.name === 'binary' ? (value) => Buffer.from(value as Uint8Array) : textOf;
     case 'datetime':
       return (value) => dateOf(value as DateTime, zone);
@@ -52,9 +52,8 @@ function dateOf(value: DateTime, zone: TimeZone): Date {
   return new Date(Math.floor(zone.toUtcMicros(midnight * 1000 + value.micros) / 1000));
 }
 
-/** Returns the bytes, which are valid as a parameter. Those of a point also have mysql2's `x` and `y`. */
-function geometryOf(value: Uint8Array): Buffer {
-  const bytes = Buffer.from(value);
+/** A geometry is its bytes, which are valid as a parameter. This adds mysql2's `x` and `y` to those of a point. */
+export function withCoordinates(bytes: Buffer): Buffer {
   if (bytes.length !== POINT.bytes || bytes.readUInt32LE(POINT.typeAt) !== POINT.type) return bytes;
   return Object.defineProperties(bytes, {
     x: { value: bytes.readDoubleLE(POINT.xAt) },

@@ -36,7 +36,7 @@ const IO_MODULES =
 const IO_ADAPTERS = [
   'base/rpc',
   'base/version.ts',
-  'embedded/connection.ts',
+  'embedded/local-connection.ts',
   'embedded/listener.ts',
   'embedded/setup-cache.ts',
   'embedded/snapshot.ts',

@@ -89,7 +89,6 @@ test('features that need a disk, a socket or a process fail with an explanation 
     await db.run('CREATE TABLE t (id INT); SET GLOBAL local_infile = 1');
     const attempts = [
       () => Shoal.create('data'),
-      () => Shoal.create({ dataDir: 'idb://data' }),
       () => db.listen(),
       async () => db.mysql2,
       async () => (await db.snapshot()).save('file'),

@@ -4,7 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
-import { type Browser, chromium } from 'playwright-core';
+import { type Browser, type BrowserContext, chromium, type LaunchOptions } from 'playwright-core';
 import { installCommand } from './debian.ts';
 
 const PROGRAM_NAMES = ['chromium', 'chromium-browser', 'google-chrome'];
@@ -34,8 +34,18 @@ function installFromDebian(): string {
   return path;
 }
 
-/** Uses the program that CHROMIUM names, or else one on the PATH, or else installs Debian's. The caller closes it. */
-export function launchChromium(): Promise<Browser> {
+/** Uses the program that CHROMIUM names, or else one on the PATH, or else installs Debian's. */
+function launchOptions(): LaunchOptions {
   const executablePath = process.env['CHROMIUM'] ?? findOnPath() ?? installFromDebian();
-  return chromium.launch({ executablePath, headless: true, args: OFFLINE_FLAGS });
+  return { executablePath, headless: true, args: OFFLINE_FLAGS };
+}
+
+/** The caller closes it. */
+export function launchChromium(): Promise<Browser> {
+  return chromium.launch(launchOptions());
+}
+
+/** Starts Chromium with a profile on disk. The contexts of `launchChromium` keep IndexedDB in memory. */
+export function launchChromiumProfile(directory: string): Promise<BrowserContext> {
+  return chromium.launchPersistentContext(directory, launchOptions());
 }

@@ -16,6 +16,7 @@ import { NEWEST_FEATURE_VERSION, version } from '../../base/index.ts';
 import { FORMAT as BINLOG_CHECKPOINT } from '../../binlog/files/checkpoint.ts';
 import { FORMAT as NODE_RECORD } from '../../cli/node/node-directory.ts';
 import { FORMAT as EMBEDDED_SNAPSHOT } from '../../embedded/snapshot.ts';
+import { BROWSER_FORMAT } from '../../embedded/tabs/shared-backend.ts';
 import { SPATIAL_INDEX_FORMAT } from '../../engine/index.ts';
 import { FORMAT as PD_MEMBERS } from '../../pd/replica/open-member.ts';
 import { MOVED_MARKER_FORMAT as PD_DIRECTORY, FORMAT as PD_STATE } from '../../pd/state/durable-state.ts';
@@ -53,6 +54,7 @@ const FORMATS = {
   'Backup with range partitions on padded strings': PADDED_BOUNDS_FORMAT,
   'Compressed backup': COMPRESSED_FORMAT,
   'Embedded snapshot': EMBEDDED_SNAPSHOT,
+  'Browser storage': BROWSER_FORMAT,
   'Columnar replica files': COLUMNAR_REPLICA_FILES,
   'Table statistics': TABLE_STATISTICS,
   'Range lock records': RANGE_LOCK_RECORDS,

@@ -4,22 +4,26 @@
  */
 
 import { createReadStream } from 'node:fs';
-import { LruCache, runtime, unavailableInBrowser, type ValueOrPromise } from '../base/index.ts';
+import { LruCache, runtime, unavailableInBrowser, withResolvers } from '../base/index.ts';
 import { splitScript } from '../parser/index.ts';
 import {
   type ConnectionControl,
   disableAutocommit,
   hasNoBackslashEscapes,
   type ResultWriter,
+  type ReusableSession,
+  recordReads,
   type SessionStatus,
-  type SqlSession,
   sessionStatusOf,
 } from '../sql/index.ts';
 import type { Result } from './api.ts';
+import type { Connection, ConnectionState } from './backend.ts';
 import { publicError } from './errors.ts';
 import type { Instance } from './instance.ts';
 import { bindInZone } from './parameters.ts';
 import { checkParameterCount, explainArrayError } from './placeholders.ts';
+import type { ReadWatch } from './read-watches.ts';
+import { rollbackGuard, type StatementGuard } from './rollback-guard.ts';
 import { RowsWriter } from './rows-writer.ts';
 import type { Query } from './statements.ts';
 
@@ -38,29 +42,35 @@ interface CachedPreparedStatement {
   readonly parameterCount: number;
 }
 
-/** Wraps a statement when its turn has come, and may throw instead of running it. */
-export type StatementGuard = (statement: () => ValueOrPromise<void>) => ValueOrPromise<void>;
-
+const START_TRANSACTION: Query = { text: 'START TRANSACTION', values: [], doubtfulArray: undefined, rowMode: 'array' };
 const UNGUARDED: StatementGuard = (statement) => statement();
 
-export class Connection {
-  readonly #session: SqlSession;
-  readonly #openConnections: Instance['connections'];
+export class LocalConnection implements Connection {
+  readonly #session: ReusableSession;
+  readonly #instance: Pick<Instance, 'connections' | 'readWatches'>;
   readonly #prepared = new LruCache<string, CachedPreparedStatement>(MAX_PREPARED_STATEMENTS, {
     onEvict: ({ id }) => this.#session.closeStatement(id),
   });
+  readonly #closing = withResolvers();
   #queueTail: Promise<unknown> = Promise.resolve();
   #closed: Promise<void> | undefined;
+  #stateAtClose: ConnectionState | undefined;
   #database: string | undefined;
+  #guard = UNGUARDED;
+  /** Set on the connection of a live query. */
+  #watch: ReadWatch | undefined;
 
-  private constructor(session: SqlSession, openConnections: Instance['connections'], database: string | undefined) {
+  private constructor(session: ReusableSession, instance: Instance, database: string | undefined) {
     this.#session = session;
-    this.#openConnections = openConnections.add(this);
+    this.#instance = instance;
     this.#database = database;
+    session.importState(undefined);
+    instance.connections.add(this);
   }
 
-  static async open({ server, sessions, connections }: Instance, database: string | undefined): Promise<Connection> {
-    let connection: Connection | undefined;
+  static async open(instance: Instance, database: string | undefined): Promise<LocalConnection> {
+    const { server, sessions } = instance;
+    let connection: LocalConnection | undefined;
     const control: ConnectionControl = {
       disconnect: () => void connection?.close(),
       tlsDetails: () => undefined,
@@ -79,34 +89,51 @@ export class Connection {
       tls: false,
       capabilities: CLIENT_CAPABILITY_FLAGS,
     };
-    connection = new Connection(await sessions.open(identity, control), connections, database);
+    connection = new LocalConnection(await sessions.open(identity, control), instance, database);
     return connection;
   }
 
-  /** True after `close`, KILL or an injected fault. */
   get isClosed(): boolean {
     return this.#closed !== undefined;
   }
 
-  /** The database that was selected last. It may have been dropped since. */
-  get database(): string | undefined {
-    return this.#database;
+  get closed(): Promise<void> {
+    return this.#closing.promise;
+  }
+
+  get state(): ConnectionState {
+    if (this.#stateAtClose !== undefined) return this.#stateAtClose;
+    const { database, commits, isTransactional } = this.status;
+    const holds = isTransactional ? 'transaction' : this.#session.hasOwnState ? 'settings' : 'nothing';
+    return { database: this.#database, hasDatabase: database !== null, commits, holds };
   }
 
   get status(): SessionStatus {
     return sessionStatusOf(this.#session);
   }
 
-  /** The connection must be idle. */
-  disableAutocommit(): void {
+  beginTransaction(): Promise<void> {
+    // Without autocommit, the statements after an implicit commit form a new transaction.
     disableAutocommit(this.#session);
+    this.#guard = rollbackGuard(this);
+    return this.runQuery(START_TRANSACTION).then(() => undefined);
   }
 
-  runQuery<Row>(query: Query, guard = UNGUARDED): Promise<Result<Row>> {
+  async runLiveQuery<Row>(query: Query): Promise<Result<Row>> {
+    const { readWatches } = this.#instance;
+    const session = this.#openSession();
+    this.#watch ??= readWatches.add();
+    return readWatches.executeWhenOutdated(this.#watch, (tables) => {
+      recordReads(session, tables);
+      return this.runQuery<Row>(query);
+    });
+  }
+
+  runQuery<Row>(query: Query): Promise<Result<Row>> {
     return this.#enqueue(async () => {
       const writer = this.#newWriter(query.rowMode);
       try {
-        await guard(() => this.#execute(query, writer));
+        await this.#guard(() => this.#execute(query, writer));
       } catch (error) {
         throw explainArrayError(await publicError(error), query.doubtfulArray);
       }
@@ -114,13 +141,13 @@ export class Connection {
     });
   }
 
-  runScript(script: string | Uint8Array, guard = UNGUARDED): Promise<void> {
+  runScript(script: string | Uint8Array): Promise<void> {
     return this.#enqueue(async () => {
       const noBackslashEscapes = (): boolean => hasNoBackslashEscapes(this.#session);
       for (const { sql, line } of splitScript(script, { keepsLineEnds: true, noBackslashEscapes })) {
         const text = Buffer.from(sql.buffer, sql.byteOffset, sql.byteLength);
         try {
-          await guard(() => this.#openSession().query(text, this.#newWriter('array')));
+          await this.#guard(() => this.#openSession().query(text, this.#newWriter('array')));
         } catch (error) {
           throw await publicError(error, line);
         }
@@ -128,29 +155,31 @@ export class Connection {
     });
   }
 
-  /** Resets the session state, so that the connection can be reused. */
   reset(): Promise<void> {
     return this.#enqueue(async () => {
       if (this.isClosed) return;
       this.#prepared.clear();
+      this.#guard = UNGUARDED;
       await this.#session.reset();
     });
   }
 
-  /** Stops the running statement, refuses the waiting ones, and rolls back. */
   close(): Promise<void> {
     this.#closed ??= this.#close();
     return this.#closed;
   }
 
   async #close(): Promise<void> {
+    this.#stateAtClose = this.state;
+    this.#closing.resolve();
+    if (this.#watch !== undefined) this.#instance.readWatches.remove(this.#watch);
     this.#session.interrupt();
     await this.#queueTail;
     await this.#session.close();
-    this.#openConnections.delete(this);
+    this.#instance.connections.delete(this);
   }
 
-  #openSession(): SqlSession {
+  #openSession(): ReusableSession {
     if (this.isClosed) throw new Error('the connection is closed');
     return this.#session;
   }
