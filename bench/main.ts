@@ -7,6 +7,7 @@ import { tpcds } from './analytics/tpcds.ts';
 import { runApps } from './apps/main.ts';
 import { runBackup } from './backup/main.ts';
 import { runBinlog } from './binlog/main.ts';
+import { runBrowserStorage } from './browser/durable.ts';
 import { runBrowser } from './browser/main.ts';
 import { runCapacity } from './capacity/main.ts';
 import { runClusterBench } from './cluster/main.ts';
@@ -19,6 +20,7 @@ import { runDml } from './dml/main.ts';
 import { runEmbedded } from './embedded/main.ts';
 import { runFollowers } from './followers/main.ts';
 import { runGrowth } from './growth/main.ts';
+import { runHttp } from './http/main.ts';
 import { runImport } from './import/main.ts';
 import { runIntrospection } from './introspection/main.ts';
 import { runLargeWrites } from './large-writes/main.ts';
@@ -46,6 +48,7 @@ const benchmarks: Readonly<Record<string, (argv: readonly string[]) => Promise<n
   backup: runBackup,
   binlog: runBinlog,
   browser: runBrowser,
+  'browser-storage': runBrowserStorage,
   ch: runCh,
   cluster: runClusterBench,
   columnar: runColumnar,
@@ -57,6 +60,7 @@ const benchmarks: Readonly<Record<string, (argv: readonly string[]) => Promise<n
   fill: runFill,
   followers: runFollowers,
   growth: runGrowth,
+  http: runHttp,
   import: runImport,
   introspection: runIntrospection,
   'later-reports': (argv) => runAnalytics(laterReports, argv),

@@ -3,15 +3,14 @@
  * same Chromium. Each measurement gets a new browser context with an empty cache, and loads its files from localhost.
  */
 
-import { mkdtemp, readFile, rm, symlink } from 'node:fs/promises';
+import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { gzipSync } from 'node:zlib';
 import type { Browser } from 'playwright-core';
-import { buildForBrowsers, serveDirectory } from '../../test/support/browser-page.ts';
 import { launchChromium } from '../../test/support/chromium.ts';
-import { fetchPeer } from '../embedded/main.ts';
+import { serveSubjects } from './site.ts';
 
 const SUBJECTS = {
   shoal: { module: '/browser.mjs', name: 'Shoal', marker: '?' },
@@ -85,12 +84,7 @@ export async function runBrowser(argv: readonly string[]): Promise<number> {
   const directory = await mkdtemp(join(tmpdir(), 'shoal-bench-browser-'));
   const browser = await launchChromium();
   try {
-    await buildForBrowsers(directory);
-    await symlink(
-      join(await fetchPeer(), 'node_modules', '@electric-sql', 'pglite', 'dist'),
-      join(directory, 'pglite'),
-    );
-    await using site = await serveDirectory(directory);
+    await using site = await serveSubjects(directory);
     const runs = Object.values(SUBJECTS).map((subject) => ({
       subject,
       rounds: [] as Times[],
