@@ -6,8 +6,11 @@ import type { Needs } from '../tools.ts';
 export interface Program extends Needs {
   readonly name: string;
   readonly run: readonly [string, ...string[]];
+  /** Set if the program also gets Shoal's HTTP port, as its last argument. */
+  readonly usesHttp?: true;
 }
 
+const HTTP_DRIVER = '@planetscale/database@1.20.2';
 const NODE_PACKAGES = [
   'mysql2@3.24.5',
   'drizzle-orm@0.45.4',
@@ -17,9 +20,19 @@ const NODE_PACKAGES = [
   'sequelize@6.37.8',
   'typeorm@1.1.4',
   'reflect-metadata@0.2.2',
+  HTTP_DRIVER,
+  'kysely-planetscale@1.7.1',
 ];
 /** In a folder of their own, as they are larger than all others together. */
-const PRISMA_PACKAGES = ['prisma@7.10.1', '@prisma/client@7.10.1', '@prisma/adapter-mariadb@7.10.1', 'esbuild@0.28.2'];
+const PRISMA_PACKAGES = [
+  'prisma@7.10.1',
+  '@prisma/client@7.10.1',
+  '@prisma/adapter-mariadb@7.10.1',
+  // This adapter has no release 7.10.1.
+  '@prisma/adapter-planetscale@7.10.0',
+  HTTP_DRIVER,
+  'esbuild@0.28.2',
+];
 const PYTHON_PACKAGES = [
   'django==5.2.20',
   'sqlalchemy==2.1.10',
@@ -32,15 +45,18 @@ const PYTHON_PACKAGES = [
 export function ormPrograms(sources: string, cache: string): readonly Program[] {
   const node = (name: string, folder: string, packages: readonly string[]): Program => {
     const path = join(cache, folder);
-    // Marked when it is whole: an install that was cut short leaves a part.
-    const install = `npm install --silent --no-audit --no-fund --ignore-scripts --prefix ${path} ${packages.join(' ')}`;
+    const list = packages.join(' ');
+    const install = `npm install --silent --no-audit --no-fund --ignore-scripts --prefix ${path} ${list}`;
+    // The file `whole` lists the packages of the last complete install, so an interrupted or outdated one is repeated.
+    const update = `grep -qsxF '${list}' whole || { rm -f whole && ${install} && echo '${list}' > whole; }`;
     return {
       name,
       tools: ['npm'],
-      prepare: [`mkdir -p ${path} && cd ${path} && { [ -e whole ] || { ${install} && touch whole; }; }`],
+      prepare: [`mkdir -p ${path} && cd ${path} && { ${update}; }`],
       run: [process.execPath, join(sources, 'node', `${name}.mjs`), path],
     };
   };
+  const overHttp = (program: Program): Program => ({ ...program, usesHttp: true });
   const interpreter = join(cache, 'python', 'bin', 'python');
   const python = (name: string): Program => ({
     name,
@@ -58,5 +74,7 @@ export function ormPrograms(sources: string, cache: string): readonly Program[] 
     ...['sqlalchemy', 'django'].map(python),
     { name: 'gorm', tools: ['go'], prepare: [`cd ${join(sources, 'go')} && go build -o ${gorm} .`], run: [gorm] },
     node('prisma', 'orm-prisma', PRISMA_PACKAGES),
+    ...['drizzle-http', 'kysely-http'].map((name) => overHttp(node(name, 'orm-node', NODE_PACKAGES))),
+    overHttp(node('prisma-http', 'orm-prisma', PRISMA_PACKAGES)),
   ];
 }

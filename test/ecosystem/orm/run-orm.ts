@@ -1,7 +1,8 @@
 /**
  * `npm run test:ecosystem -- orm [NAME…]`: each ORM migrates, introspects and queries a small shop schema with
  * relations and transactions, in an empty database. The programs check the results themselves. The first run needs the
- * network. ORM_MYSQL_PORT selects a running server instead, to check that MySQL gives the same results.
+ * network. ORM_MYSQL_PORT selects a running server instead, to check that MySQL gives the same results. That leaves
+ * out the programs that compare SQL over HTTP with the MySQL protocol.
  */
 
 import { execFile } from 'node:child_process';
@@ -19,14 +20,16 @@ const MAX_SHOWN_LINES = 30;
 const sources = join(folders.sources, '..', 'orm');
 
 /** Returns the program's output if it failed. */
-async function problemOf({ name, run: [command, ...args] }: Program, port: number): Promise<string | undefined> {
-  const database = `orm_${name}`;
+async function problemOf(program: Program, port: number, httpPort: number | undefined): Promise<string | undefined> {
+  const [command, ...args] = program.run;
+  const database = `orm_${program.name.replaceAll('-', '_')}`;
+  args.push(String(port), database, ...(program.usesHttp ? [String(httpPort)] : []));
   const connection = await mysql.createConnection({ host: '127.0.0.1', port, user: 'root' });
   await connection.query(`DROP DATABASE IF EXISTS ${database}`);
   await connection.query(`CREATE DATABASE ${database}`);
   await connection.end();
   try {
-    await promisify(execFile)(command, [...args, String(port), database], { timeout: RUN_TIMEOUT_MS });
+    await promisify(execFile)(command, args, { timeout: RUN_TIMEOUT_MS });
     return undefined;
   } catch (error) {
     const { stdout = '', stderr = '', message } = error as Error & { stdout?: string; stderr?: string };
@@ -41,10 +44,12 @@ async function problemOf({ name, run: [command, ...args] }: Program, port: numbe
 /** Prints `N passed, N failed` and returns the exit code. */
 export async function runOrm(names: readonly string[]): Promise<number> {
   mkdirSync(folders.cache, { recursive: true });
-  const programs = ormPrograms(sources, folders.cache).filter(({ name }) => names.length === 0 || names.includes(name));
-  const ready = prepareAll(programs, folders.cache);
   const given = process.env['ORM_MYSQL_PORT'];
-  const shoal = given === undefined ? await startServer() : undefined;
+  const programs = ormPrograms(sources, folders.cache)
+    .filter(({ name }) => names.length === 0 || names.includes(name))
+    .filter(({ usesHttp }) => given === undefined || !usesHttp);
+  const ready = prepareAll(programs, folders.cache);
+  const shoal = given === undefined ? await startServer({ extraArguments: ['--http-port', '0'] }) : undefined;
   let passed = 0;
   let failed = 0;
   try {
@@ -55,7 +60,7 @@ export async function runOrm(names: readonly string[]): Promise<number> {
         failed++;
         continue;
       }
-      const problem = await problemOf(program, shoal?.sqlPort ?? Number(given));
+      const problem = await problemOf(program, shoal?.sqlPort ?? Number(given), shoal?.ports.get('http'));
       console.log(`${program.name}: ${problem === undefined ? 'ok' : `failed\n  ${problem}`}`);
       if (problem === undefined) passed++;
       else failed++;

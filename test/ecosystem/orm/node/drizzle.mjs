@@ -1,65 +1,17 @@
 import assert from 'node:assert/strict';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { authors, books, migrateTwice, schema, tables } from './drizzle-shop.mjs';
 import { require, server } from './program.mjs';
 
-const { eq, relations, sql } = require('drizzle-orm');
-const { datetime, decimal, index, int, json, mysqlEnum, mysqlTable, varchar } = require('drizzle-orm/mysql-core');
+const { eq, sql } = require('drizzle-orm');
 const { drizzle } = require('drizzle-orm/mysql2');
 const { migrate } = require('drizzle-orm/mysql2/migrator');
-const { generateMySQLDrizzleJson, generateMySQLMigration, pushMySQLSchema } = require('drizzle-kit/api');
+const { pushMySQLSchema } = require('drizzle-kit/api');
 const { createPool } = require('mysql2/promise');
-
-const authors = mysqlTable('authors', {
-  id: int().autoincrement().primaryKey(),
-  name: varchar({ length: 100 }).notNull().unique(),
-  notes: json(),
-});
-const books = mysqlTable(
-  'books',
-  {
-    id: int().autoincrement().primaryKey(),
-    authorId: int('author_id')
-      .notNull()
-      .references(() => authors.id, { onDelete: 'cascade' }),
-    title: varchar({ length: 200 }).notNull(),
-    price: decimal({ precision: 8, scale: 2 }).default('9.50'),
-    form: mysqlEnum(['novel', 'poem']).default('novel').notNull(),
-    made: datetime({ fsp: 3 }).default(sql`(now(3))`),
-  },
-  (table) => [index('by_title').on(table.title)],
-);
-const tables = { authors, books };
-const schema = {
-  ...tables,
-  authorRelations: relations(authors, ({ many }) => ({ books: many(books) })),
-  bookRelations: relations(books, ({ one }) => ({
-    author: one(authors, { fields: [books.authorId], references: [authors.id] }),
-  })),
-};
 
 const pool = createPool(server);
 const db = drizzle(pool, { schema, mode: 'default' });
 
-const statements = await generateMySQLMigration(
-  await generateMySQLDrizzleJson({}),
-  await generateMySQLDrizzleJson(tables),
-);
-const migrationsFolder = mkdtempSync(join(tmpdir(), 'shoal-drizzle-'));
-try {
-  mkdirSync(join(migrationsFolder, 'meta'));
-  const entries = [{ idx: 0, version: '5', when: 1, tag: '0000_shop', breakpoints: true }];
-  writeFileSync(
-    join(migrationsFolder, 'meta', '_journal.json'),
-    JSON.stringify({ version: '7', dialect: 'mysql', entries }),
-  );
-  writeFileSync(join(migrationsFolder, '0000_shop.sql'), statements.join('\n--> statement-breakpoint\n'));
-  await migrate(db, { migrationsFolder });
-  await migrate(db, { migrationsFolder });
-} finally {
-  rmSync(migrationsFolder, { recursive: true });
-}
+await migrateTwice(migrate, db, tables);
 // Reads the tables that are there and compares them with the schema.
 const { statementsToExecute } = await pushMySQLSchema(tables, db, server.database);
 assert.deepEqual(
