@@ -13,6 +13,7 @@ const run = promisify(execFile);
 
 /** The other packages that the examples use. */
 const TOOLS = {
+  '@planetscale/database': '1.20.2',
   '@types/node': '20.19.43',
   'drizzle-orm': '0.45.4',
   esbuild: '0.28.2',
@@ -91,6 +92,7 @@ export async function writeExamples(directory: string, examples: readonly Exampl
 }
 
 const TYPED = `
+import { Client } from '@planetscale/database'
 import { type Fault, prepared, type Session, Shoal, Snapshot, SqlError } from 'shoal'
 
 const fault: Fault = 'deadlock'
@@ -105,6 +107,8 @@ export async function others(db: Shoal): Promise<unknown[] | string | undefined>
   const arrays = await db.query('SELECT ?, ?', [rows[0]?.n, fields[0]?.name], { rowMode: 'array' })
   return db.run('').then(() => arrays.rows[0], (error) => (error instanceof SqlError ? error.code : undefined))
 }
+export const live = (db: Shoal) => db.live<{ readonly n: number }>('SELECT 1 AS n').subscribe(({ rows }) => rows[0]?.n)
+export const overHttp = (db: Shoal) => new Client({ url: 'http://root@localhost', fetch: db.fetch })
 export const fresh = prepared(async (db: Shoal) => use(await db.session()), { files: ['a'] })
 export const later = Snapshot.load('x').then((from) => Shoal.create({ from })).then((db) => db.faults.next(fault))
 `;

@@ -4,7 +4,8 @@
  * Tests the package as users install it, from a tarball packed in a fresh clone. `npx shoal start` must serve SQL and
  * exit with its npx, and the manual's examples must work. Every other command is started once, and the package must be
  * small and free of unneeded files. The test uses the last commit, not the working tree. `--full` adds the checks that
- * need further builds or large downloads: an install from git, `npm run build`, the ORMs of the manual, and Chromium.
+ * need further builds or large downloads: an install from git, `npm run build`, the ORMs of the manual, Chromium, and
+ * the example application.
  */
 
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
@@ -26,6 +27,7 @@ import {
   runsUnderJsdom,
   servesMariadbDriver,
 } from './environments.ts';
+import { exampleApplicationRuns } from './example-application.ts';
 import { checkTypes, exampleRun, examplesOf, installOrms, installTools, writeExamples } from './examples.ts';
 import { brokenLinks } from './links.ts';
 
@@ -36,7 +38,7 @@ const STOP_LIMIT_MS = 10_000;
 const MAX_PACKAGE_BYTES = 3.5e6;
 const MAX_INSTALLED_BYTES = 30e6;
 const isFull = process.argv.includes('--full');
-const PAGES = ['README.md', 'docs/in-tests.md', 'docs/library.md'];
+const PAGES = ['README.md', 'docs/in-tests.md', 'docs/library.md', 'docs/http.md'];
 
 /** Removes the parent npm's settings from the environment, so that child processes do not inherit them. */
 const environment: NodeJS.ProcessEnv = {
@@ -167,9 +169,12 @@ async function rolesStart(directory: string): Promise<void> {
 
 async function holdsWhatRuns(directory: string): Promise<void> {
   const names = await readdir(join(directory, 'node_modules', 'shoal'), { recursive: true });
-  const strange = names.filter((name) =>
-    /\.(map|ts)$|^(test|scripts)|^bench\/(?!(README|components)\.md$)|^dist\/(test|bench)/.test(name),
-  );
+  const unneeded = [
+    /\.map$|^(test|scripts)|^bench\/(?!(README|components)\.md$)|^dist\/(test|bench)/,
+    /^(?!docs\/example\/src\/).*\.tsx?$/,
+    /^docs\/example\/(node_modules|dist|package-lock\.json)/,
+  ];
+  const strange = names.filter((name) => unneeded.some((pattern) => pattern.test(name)));
   if (strange.length > 0) throw new Error(`not needed to run: ${strange.slice(0, 5).join(', ')}`);
 }
 
@@ -274,6 +279,8 @@ async function fromFile(directory: string): Promise<void> {
   await check('shoal pd, store and sql', () => rolesStart(installed));
   await examplesRun(installed);
   await otherEnvironmentsRun(installed);
+  if (isFull)
+    await check('the example application', () => exampleApplicationRuns({ directory: installed, environment }, packed));
   await check('in memory, without the native engine', () => runsInMemoryAlone(installed));
   if (isFull) await check('npm run build, alone', () => buildsAlone(clone));
   await check('npm start', () => servesWhileNpmRuns(clone, 'npm', ['start', '--']));
