@@ -49,7 +49,9 @@ async function loadInPage(open: () => Promise<Database>, megabytes: number): Pro
   await db.query('CREATE TABLE item (id INT PRIMARY KEY, body TEXT)');
   const body = (): string => btoa(String.fromCharCode(...crypto.getRandomValues(new Uint8Array(750))));
   for (let first = 0; first < 1000 * megabytes; first += 1000)
-    await db.query(`INSERT INTO item VALUES ${Array.from({ length: 1000 }, (_, at) => `(${first + at}, '${body()}')`)}`);
+    await db.query(
+      `INSERT INTO item VALUES ${Array.from({ length: 1000 }, (_, at) => `(${first + at}, '${body()}')`)}`,
+    );
   await db.close();
 }
 

@@ -43,7 +43,9 @@ export async function runHttp(argv: readonly string[]): Promise<number> {
     const address = `${server.host}:${server.ports.get('http')}`;
     await new Client({ url: `http://root@${address}` }).execute('CREATE DATABASE bench');
     await pool.query('CREATE TABLE t (id INT PRIMARY KEY, c CHAR(120))');
-    await pool.query('INSERT INTO t VALUES ?', [Array.from({ length: ROWS }, (_, id) => [id, `${id}`.padEnd(120, 'x')])]);
+    await pool.query('INSERT INTO t VALUES ?', [
+      Array.from({ length: ROWS }, (_, id) => [id, `${id}`.padEnd(120, 'x')]),
+    ]);
     const client = new Client({ url: `http://root+bench@${address}` });
     const rounds: { http: number; mysql: number }[] = [];
     while (rounds.length <= Number(flags.rounds)) {
@@ -53,7 +55,9 @@ export async function runHttp(argv: readonly string[]): Promise<number> {
     }
     const costOn = (side: 'http' | 'mysql'): number => median(rounds.slice(1).map((round) => round[side]));
     const ratio = costOn('http') / costOn('mysql');
-    console.log(`HTTP ${costOn('http').toFixed(0)} µs, MySQL protocol ${costOn('mysql').toFixed(0)} µs, ratio ${ratio.toFixed(2)}`);
+    console.log(
+      `HTTP ${costOn('http').toFixed(0)} µs, MySQL protocol ${costOn('mysql').toFixed(0)} µs, ratio ${ratio.toFixed(2)}`,
+    );
     return ratio <= MAX_RATIO ? 0 : 1;
   } finally {
     await pool.end();

@@ -74,7 +74,9 @@ function isToken(value: unknown): value is SessionToken {
 /** Throws RequestError. */
 export function parseRequestBody(bytes: Uint8Array): RequestBody {
   // The parser's own message would quote the body.
-  const body: unknown = isUtf8(bytes) ? tryOr(undefined, () => JSON.parse(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString())) : undefined;
+  const body: unknown = isUtf8(bytes)
+    ? tryOr(undefined, () => JSON.parse(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString()))
+    : undefined;
   if (body === undefined) throw malformedRequest('the body is not JSON in UTF-8');
   if (typeof body !== 'object' || body === null || Array.isArray(body))
     throw malformedRequest('the body is not a JSON object');
