@@ -14,6 +14,7 @@ import type { Query } from './statements.ts';
 export interface ConnectionState {
   /** The database that was selected last. It may have been dropped since. */
   readonly database: string | undefined;
+  /** That database is still selected, and exists. */
   readonly hasDatabase: boolean;
   /** The number of transactions with writes that it has committed. */
   readonly commits: number;

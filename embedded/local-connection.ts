@@ -47,7 +47,7 @@ const UNGUARDED: StatementGuard = (statement) => statement();
 
 export class LocalConnection implements Connection {
   readonly #session: ReusableSession;
-  readonly #instance: Pick<Instance, 'connections' | 'readWatches'>;
+  readonly #instance: Pick<Instance, 'connections' | 'readWatches' | 'sql'>;
   readonly #prepared = new LruCache<string, CachedPreparedStatement>(MAX_PREPARED_STATEMENTS, {
     onEvict: ({ id }) => this.#session.closeStatement(id),
   });
@@ -105,7 +105,8 @@ export class LocalConnection implements Connection {
     if (this.#stateAtClose !== undefined) return this.#stateAtClose;
     const { database, commits, isTransactional } = this.status;
     const holds = isTransactional ? 'transaction' : this.#session.hasOwnState ? 'settings' : 'nothing';
-    return { database: this.#database, hasDatabase: database !== null, commits, holds };
+    const hasDatabase = database !== null && this.#instance.sql.catalog.snapshot().hasDatabase(database);
+    return { database: this.#database, hasDatabase, commits, holds };
   }
 
   get status(): SessionStatus {
