@@ -26,6 +26,6 @@ export function connectionHints(sql: Address, status: Address): string {
 }
 
 export function serverGreeting(sql: Address, status: Address, http?: Address): string {
-  const httpHint = http === undefined ? '' : `\n  HTTP clients: http://root@${urlAuthority(http)}`;
+  const httpHint = http === undefined ? '' : `\n  HTTP clients: http://${urlAuthority(http)}`;
   return `Shoal is ready: mysql://root@${urlAuthority(sql)}\n${connectionHints(sql, status)}${httpHint}`;
 }

@@ -138,7 +138,12 @@ export class GatewayForwarder implements HttpForwarder {
   async #agentOf(gatewayId: string, tls: boolean): Promise<PeerAgent> {
     const key = `${tls} ${gatewayId}`;
     const ask = (): Promise<HttpPeer | undefined> => this.#options.gateways.httpPeerOf(gatewayId);
-    const peer = this.#agents.get(key)?.peer ?? (await ask());
+    const notFound = (error: Error): never => {
+      reportIfBug(error);
+      const effect = 'The statement did not run';
+      throw new RequestError(503, 'UNAVAILABLE', `Cannot find the session's gateway (${error.message}). ${effect}`);
+    };
+    const peer = this.#agents.get(key)?.peer ?? (await ask().catch(notFound));
     if (peer === undefined) throw sessionEnded();
     const agent = this.#agents.get(key) ?? new PeerAgent(peer, tls, ask);
     if (this.#agents.get(key) === undefined) this.#agents.set(key, agent);

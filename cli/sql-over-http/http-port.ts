@@ -3,7 +3,7 @@
 import { once } from 'node:events';
 import { createServer, type IncomingMessage } from 'node:http';
 import { type AddressInfo, isIP } from 'node:net';
-import { type Address, type ResourceStack, SECOND_MS } from '../../base/index.ts';
+import { type Address, type Logger, type ResourceStack, SECOND_MS } from '../../base/index.ts';
 import {
   directClientHost,
   HttpEndpoint,
@@ -21,6 +21,7 @@ import { SocketExchange } from './socket-exchange.ts';
 
 /** Longer than the idle timeout of common load balancers, so that they close a connection first. */
 const KEEP_ALIVE_MS = 75_000;
+const MAX_LOGGED_ORIGINS = 32;
 /** A proxy reveals itself by one of these headers. */
 const PROXY_HEADERS = ['x-forwarded-for', 'x-real-ip', 'forwarded', FORWARDED_HEADER];
 
@@ -49,6 +50,19 @@ function clientHostOf({ socket, headers }: IncomingMessage, proxies: Pick<Truste
   return proxiedClientHost(chain[at] as string);
 }
 
+/** Returns a function that logs each of the first few refused origins once. */
+function originLogger(log: Logger): (origin: string) => void {
+  const logged = new Set<string>();
+  return (origin) => {
+    if (logged.size === MAX_LOGGED_ORIGINS || logged.has(origin)) return;
+    logged.add(origin);
+    log.warn(
+      { origin },
+      'refused an HTTP request from a web page; list its origin in --http-allowed-origins to allow it',
+    );
+  };
+}
+
 /** Returns undefined if the port is switched off. The caller closes `opened`. */
 export async function openHttpPort(
   { env, config, log }: ProcessContext,
@@ -67,6 +81,7 @@ export async function openHttpPort(
       sessionTimeoutMs: settings['session-timeout-s'] * SECOND_MS,
       database: settings.database || undefined,
       allowedOrigins: settings['allowed-origins'],
+      onOriginRefused: originLogger(log),
       globalVariable: (name) => globals.number(name),
       figures: server.figures,
       forwarder,

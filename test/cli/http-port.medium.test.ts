@@ -63,11 +63,11 @@ test('the unmodified driver connects, and HTTPS on the same port satisfies REQUI
   deepEqual(rows, [{ Variable_name: 'Ssl_version', Value: 'TLSv1.3' }]);
 });
 
-test('only pages of an allowed origin may send requests', async () => {
-  const send = (method: string, origin: string) =>
+test('only pages of an allowed origin may send requests, and only with a password', async () => {
+  const send = (method: string, origin: string, login = 'app:secret') =>
     fetch(`http://127.0.0.1:${port}${PATH}`, {
       method,
-      headers: { origin, authorization: `Basic ${btoa('root:')}`, 'content-type': 'text/plain' },
+      headers: { origin, authorization: `Basic ${btoa(login)}`, 'content-type': 'text/plain' },
       body: '{"query": "DO 1"}',
     });
   for (const method of ['OPTIONS', 'POST']) {
@@ -76,6 +76,7 @@ test('only pages of an allowed origin may send requests', async () => {
       deepEqual([status, headers.get('access-control-allow-origin')], origin === ORIGIN ? [200, ORIGIN] : [403, null]);
     }
   }
+  equal((await send('POST', ORIGIN, 'root:')).status, 401);
 });
 
 test("a trusted proxy names the client's address, and a client behind a proxy is never local", async () => {
@@ -136,11 +137,11 @@ test('the audit log has the logins, failed ones too, and no password', async () 
 });
 
 test('a transaction continues on whichever node gets its next request, until its own node is gone', async (t) => {
-  const cluster = await startNodes(2, { environment: { SHOAL_HTTP_MODE: 'on', SHOAL_HTTP_PORT: '0' } });
+  const cluster = await startNodes(3, { environment: { SHOAL_HTTP_MODE: 'on', SHOAL_HTTP_PORT: '0' } });
   t.after(() => cluster.stop());
   const ports = cluster.nodes.map(({ process }) => process?.roles.get('http')?.port as number);
   let turn = 0;
-  const roundRobin = fetchVia(() => ports[turn++ % 2] as number);
+  const roundRobin = fetchVia(() => ports[turn++ % ports.length] as number);
   for (const sql of SETUP.split(';')) await clientOf('root', 'http', roundRobin).execute(sql);
   for (const [login, scheme] of [
     ['root+shop', 'http'],
@@ -155,9 +156,10 @@ test('a transaction continues on whichever node gets its next request, until its
     });
     equal(await firstValue(client, 'SELECT COUNT(*) FROM t'), '3');
   }
-  turn = 1;
+  turn = 2;
   const connection = clientOf('root+shop', 'http', roundRobin).connection();
-  await connection.execute('BEGIN');
-  await cluster.nodes[1]?.end('SIGKILL');
+  for (const sql of ['BEGIN', 'DO 0']) await connection.execute(sql);
+  await cluster.nodes[2]?.end('SIGKILL');
+  turn = 0;
   await rejects(connection.execute('INSERT INTO t VALUES (4)'), { status: 502, message: /did not respond/ });
 });

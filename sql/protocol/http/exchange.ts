@@ -33,6 +33,8 @@ export interface HttpExchange {
 /** The names of Vitess's error codes, which clients find in `error.body.code`. */
 type ErrorCode = keyof typeof ERROR_NUMBERS | 'UNKNOWN';
 
+const ER_NO_DB_ERROR = 1046;
+
 const ERROR_NUMBERS = {
   ABORTED: [1213, 1317],
   ALREADY_EXISTS: [1007, 1050, 1061, 1062],
@@ -85,15 +87,19 @@ export function statusOf(error: SqlError | RequestError): number {
   return error instanceof SqlError ? (STATUS_BY_CODE[codeOf(error)] ?? 400) : error.status;
 }
 
-/** Returns the `error` member of a response. Prisma reads the error number from this form of the message. */
+/** Returns the `error` member of a response. */
 export function errorJson(error: SqlError | RequestError): string {
   if (error instanceof RequestError) return JSON.stringify({ code: error.code, message: error.message });
-  const { message, errno, sqlState } = error;
-  return JSON.stringify({ code: codeOf(error), message: `${message} (errno ${errno}) (sqlstate ${sqlState})` });
+  const hint = error.errno === ER_NO_DB_ERROR ? "; the URL's path is not sent, so log in as USER+DATABASE" : '';
+  return JSON.stringify({ code: codeOf(error), message: errorText(error, hint) });
+}
+
+/** Prisma reads the error number from this form of the message. */
+export function errorText({ message, errno, sqlState }: SqlError, suffix = ''): string {
+  return `${message}${suffix} (errno ${errno}) (sqlstate ${sqlState})`;
 }
 
 export function requestTooLarge(maxBytes: number): RequestError {
-  const { message, errno, sqlState } = sqlErrors.netPacketTooLarge();
-  const text = `${message}: the request exceeds ${maxBytes} bytes (errno ${errno}) (sqlstate ${sqlState})`;
+  const text = errorText(sqlErrors.netPacketTooLarge(), `: the request exceeds ${maxBytes} bytes`);
   return new RequestError(413, 'RESOURCE_EXHAUSTED', text);
 }

@@ -50,6 +50,8 @@ export interface HttpEndpointOptions extends SessionPoolOptions {
   readonly database: string | undefined;
   /** The origins of the web pages that may send requests. */
   readonly allowedOrigins: readonly string[];
+  /** A browser does not show the refusal to the page, so the server has to report it. */
+  onOriginRefused?(origin: string): void;
   /** Returns the current value of a numeric global variable. */
   globalVariable(name: 'max_allowed_packet' | 'max_connections'): number;
   readonly figures: QueryStatistics;
@@ -92,8 +94,10 @@ export class HttpEndpoint {
   /** Browsers send Origin with every POST, so this also stops DNS rebinding and requests that need no preflight. */
   #headersFor(origin: string | undefined): HttpHeaders {
     if (origin === undefined) return JSON_HEADERS;
-    if (!this.#options.allowedOrigins.includes(origin))
+    if (!this.#options.allowedOrigins.includes(origin)) {
+      this.#options.onOriginRefused?.(origin);
       throw new RequestError(403, 'PERMISSION_DENIED', `Web pages of ${origin} are not among the allowed origins`);
+    }
     return { ...JSON_HEADERS, 'access-control-allow-origin': origin, vary: 'origin' };
   }
 
@@ -106,6 +110,9 @@ export class HttpEndpoint {
     if (this.#requestCount > REQUESTS_PER_CONNECTION * globalVariable('max_connections'))
       throw sqlErrors.conCountError();
     const login = await this.#logins.authenticate(exchange.header('authorization'), client);
+    // A browser on the server's machine is a local client, but the scripts that it runs come from elsewhere.
+    if (login.credentials.hash.length === 0 && exchange.header('origin') !== undefined)
+      throw new RequestError(401, 'UNAUTHENTICATED', 'A web page cannot use an account that has no password');
     const maxBytes = globalVariable('max_allowed_packet');
     const body = await exchange.readBody(maxBytes);
     if (body === undefined) throw requestTooLarge(maxBytes);

@@ -10,7 +10,7 @@ import { SqlError, sqlErrors } from '../../../engine/index.ts';
 import { abandonsTransaction } from '../../statement/abandoned-transaction.ts';
 import type { ResultWriter, ReusableSession } from '../mysql/session-port.ts';
 import { Status } from '../mysql/wire/constants.ts';
-import { RequestError } from './exchange.ts';
+import { errorText, RequestError } from './exchange.ts';
 import type { Login } from './logins.ts';
 
 export class HttpSession {
@@ -53,9 +53,8 @@ export class HttpSession {
     if (transaction !== undefined && transaction !== this.transaction)
       throw new RequestError(409, 'ABORTED', 'The statement did not run, because its transaction had already ended');
     if (this.#rollbackCause === undefined || abandonsTransaction(query)) return;
-    const { message, errno, sqlState } = this.#rollbackCause;
     const remedy = 'The transaction has ended with an error, so only ROLLBACK or BEGIN can follow';
-    throw new RequestError(409, 'ABORTED', `${remedy}: ${message} (errno ${errno}) (sqlstate ${sqlState})`);
+    throw new RequestError(409, 'ABORTED', `${remedy}: ${errorText(this.#rollbackCause)}`);
   }
 
   /** Throws SqlError. */

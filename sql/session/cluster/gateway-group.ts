@@ -112,13 +112,13 @@ export class GatewayGroup {
     return (await this.#sync.gateways()).find((gateway) => gateway.gatewayId === gatewayId)?.address;
   }
 
-  /** Returns undefined if the gateway is gone or has no HTTP port. Throws 1030 if it does not respond. */
+  /** Returns undefined if the gateway is gone or has no HTTP port. Throws 1105 if it does not respond. */
   async httpPeerOf(gatewayId: string): Promise<HttpPeer | undefined> {
     const address = await this.addressOf(gatewayId);
     if (address === undefined) return undefined;
     const question: GatewayRequest = { kind: 'http-peer' };
     const peer = await this.#sync.rpc.sendRequest(gatewayId, question, RPC_TIMEOUT_MS);
-    if (peer === undefined) throw sqlErrors.getErrno(168, `gateway ${address} has the session, but did not respond`);
+    if (peer === undefined) throw sqlErrors.unknownError(`gateway ${address} did not respond`);
     // An earlier version responds with false.
     return (peer as HttpPeer | null | false) || undefined;
   }
