@@ -83,6 +83,8 @@ export class CachedEngine implements KvEngine, KvCache {
   readonly #pendingFills = new Set<PendingCacheFill>();
   #hits = 0;
   #misses = 0;
+  /** The number of writes and invalidations so far. */
+  #changeCount = 0;
   #missesSinceFill = 0;
 
   constructor(inner: KvEngine, options: CachedEngineOptions) {
@@ -142,11 +144,15 @@ export class CachedEngine implements KvEngine, KvCache {
       return cached;
     }
     const key = (prefix + suffix) as Key;
+    return this.#fillAfterMiss(key, this.#inner.get(key));
+  }
+
+  /** `value` must be the key's current value. During a fetch, another read may have cached the key. */
+  #fillAfterMiss(key: Key, value: Uint8Array | undefined, wasFetched = false): Uint8Array | undefined {
     this.#misses++;
-    const value = this.#inner.get(key);
     if (this.#shouldSkipCacheFill()) return value;
     this.#missesSinceFill = 0;
-    this.#cache.fillPoint(key, value);
+    if (!wasFetched || this.#cache.lookup(key) === CACHE_MISS) this.#cache.fillPoint(key, value);
     return value;
   }
 
@@ -174,9 +180,14 @@ export class CachedEngine implements KvEngine, KvCache {
     this.#hits += keys.length - unknown.length;
     if (unknown.length === 0) return values as readonly (Uint8Array | undefined)[];
     const fetched = this.#inner.fetch?.(unknown) ?? unknown.map((key) => this.#inner.get(key));
+    const changesBefore = this.#changeCount;
     return chain(fetched, (found) => {
-      // Read the key again now that it is in memory, because it may have been written meanwhile.
-      if (keys.length === 1 && this.state === 'open') return [this.get(keys[0]!)];
+      const key = keys[0]!;
+      // If the key may have been written meanwhile, it is read again now that its block is in memory.
+      if (keys.length === 1 && this.state === 'open') {
+        if (this.#changeCount !== changesBefore) return [this.get(key)];
+        return rangeContains(this.#range, key) ? [this.#fillAfterMiss(key, found[0], true)] : found;
+      }
       this.#misses += found.length;
       let at = 0;
       return values.map((value) => (value === CACHE_MISS ? found[at++] : value));
@@ -285,6 +296,7 @@ export class CachedEngine implements KvEngine, KvCache {
 
   write(operations: readonly WriteOperation[], options: WriteOptions): Promise<void> {
     const { state } = this.#inner;
+    this.#changeCount++;
     if (state === 'open' || (options.keep === true && state !== 'closed')) {
       const cached = operations.filter(({ key }) => rangeContains(this.#range, key));
       this.#applyWrites(cached);
@@ -340,6 +352,7 @@ export class CachedEngine implements KvEngine, KvCache {
   }
 
   #invalidate(range: KeyRange): void {
+    this.#changeCount++;
     for (const fill of this.#pendingFills) fill.isCancelled = true;
     this.#cache.invalidate(range);
   }

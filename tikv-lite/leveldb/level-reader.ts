@@ -13,6 +13,7 @@ import {
   type Timers,
   threadBudget,
   type ValueOrPromise,
+  withResolvers,
 } from '../../base/index.ts';
 import { clearBufferPool } from '../kv/buffer-pool.ts';
 import type { EngineMemory, EngineStatistics, KvSnapshot, LevelSize } from '../kv/kv-engine.ts';
@@ -58,7 +59,9 @@ export abstract class LevelReader {
   #transient: TransientMemtable | undefined;
   /** For a frozen memtable whose writes have all reached LevelDB, the newest WAL file that may have some. */
   readonly #lastWalNumbers = new WeakMap<Memtable, number>();
-  readonly #runningReads = new Set<Promise<unknown>>();
+  #runningReads = 0;
+  /** Resolves when the last read of a closed engine has ended. */
+  readonly #readsEnded = withResolvers();
   #corruptionError: DiskError | undefined;
   #lastWarning: string | undefined;
   #isClosed = false;
@@ -241,7 +244,7 @@ export abstract class LevelReader {
   async close(): Promise<void> {
     this.#isClosed = true;
     await this.#scrub.close();
-    await Promise.allSettled(this.#runningReads);
+    if (this.#runningReads > 0) await this.#readsEnded.promise;
     await this.#tables.close();
     await this.#marker.untilWritten();
     clearBufferPool();
@@ -257,14 +260,23 @@ export abstract class LevelReader {
     }
     if (!isPromise(result)) return result;
     view.version.hold();
-    const running = result
-      .catch((error: unknown) => Promise.reject(this.#handleReadError(error)))
-      .finally(() => {
-        view.version.release();
-        this.#runningReads.delete(running);
-      });
-    this.#runningReads.add(running);
-    return running;
+    this.#runningReads++;
+    return result.then(
+      (value) => {
+        this.#endRead(view);
+        return value;
+      },
+      (error: unknown) => {
+        const failure = this.#handleReadError(error);
+        this.#endRead(view);
+        throw failure;
+      },
+    );
+  }
+
+  #endRead(view: LsmReadView): void {
+    view.version.release();
+    if (--this.#runningReads === 0 && this.#isClosed) this.#readsEnded.resolve();
   }
 
   #installVersion(version: Version, walNumber: number): void {

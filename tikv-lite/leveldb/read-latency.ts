@@ -70,19 +70,23 @@ export class ReadLatency {
     }
   }
 
-  /** Runs a read when a thread is available for it. */
-  async inThread<T>(read: () => Promise<T>): Promise<T> {
-    const beganMs = this.#clock.monotonicMs();
-    if (this.#freeThreads > 0) this.#freeThreads--;
-    else await new Promise<void>((start) => this.#queuedReads.push(start));
-    try {
-      return await read();
-    } finally {
-      this.#count(this.#clock.monotonicMs() - beganMs);
-      const startNext = this.#queuedReads.shift();
-      if (startNext === undefined) this.#freeThreads++;
-      else startNext();
-    }
+  nowMs(): number {
+    return this.#clock.monotonicMs();
+  }
+
+  /** Reserves a thread for a read, and returns a promise if the read has to wait for one. */
+  takeThread(): Promise<void> | undefined {
+    if (this.#freeThreads === 0) return new Promise((start) => this.#queuedReads.push(start));
+    this.#freeThreads--;
+    return undefined;
+  }
+
+  /** Ends a read that asked for its thread at `queuedMs`. */
+  releaseThread(queuedMs: number): void {
+    this.#count(this.nowMs() - queuedMs);
+    const startNext = this.#queuedReads.shift();
+    if (startNext === undefined) this.#freeThreads++;
+    else startNext();
   }
 
   #count(tookMs: number): void {

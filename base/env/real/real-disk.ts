@@ -1,8 +1,9 @@
 /** The `Disk` implementation on node:fs. Errors are converted to DiskError, with the codes that callers handle. */
 
-import { closeSync, constants, promises as fs, openSync, readSync, writev } from 'node:fs';
+import { closeSync, constants, promises as fs, openSync, read, readSync, writev } from 'node:fs';
 import { dirname } from 'node:path';
 import { partOf } from '../../codec/bytes.ts';
+import { type Resolvers, withResolvers } from '../../with-resolvers.ts';
 import { type Disk, DiskError, type DiskErrorCode, type DiskFile } from '../env.ts';
 import { DirectIoWriter } from './direct-writer.ts';
 import { lockFile } from './lock-file.ts';
@@ -97,6 +98,9 @@ class RealFile implements DiskFile {
   readonly #handle: fs.FileHandle;
   /** A second handle to the file, with O_DSYNC. The first `writeDurably` opens it. */
   #syncWriteHandle: fs.FileHandle | undefined;
+  /** The handle does not know of these reads, and its descriptor must not be reused while they run. */
+  #runningReads = 0;
+  #readsEnded: Resolvers<void> | undefined;
 
   constructor(path: string, handle: fs.FileHandle) {
     this.path = path;
@@ -107,16 +111,23 @@ class RealFile implements DiskFile {
     return withDiskErrors(this.path, async () => (await this.#handle.stat()).size);
   }
 
+  /** Uses the callback API of node:fs, which is much cheaper than the promise API. This runs for every uncached block. */
   read(offset: number, length: number, into?: Buffer): Promise<Uint8Array> {
-    return withDiskErrors(this.path, async () => {
-      const buffer = into ?? Buffer.allocUnsafe(length);
-      let filled = 0;
-      while (filled < length) {
-        const { bytesRead } = await this.#handle.read(buffer, filled, length - filled, offset + filled);
-        if (bytesRead === 0) break;
-        filled += bytesRead;
+    return new Promise((resolve, reject) => {
+      const readRest = (buffer: Buffer, filled: number): void => {
+        read(this.#handle.fd, buffer, filled, length - filled, offset + filled, (error, bytesRead) => {
+          if (error !== null) reject(toDiskError(error, this.path));
+          else if (bytesRead === 0 || filled + bytesRead === length) resolve(buffer.subarray(0, filled + bytesRead));
+          else readRest(buffer, filled + bytesRead);
+          if (--this.#runningReads === 0) this.#readsEnded?.resolve();
+        });
+        this.#runningReads++;
+      };
+      try {
+        readRest(into ?? Buffer.allocUnsafe(length), 0);
+      } catch (error) {
+        reject(toDiskError(error, this.path));
       }
-      return buffer.subarray(0, filled);
     });
   }
 
@@ -198,6 +209,10 @@ class RealFile implements DiskFile {
   close(): Promise<void> {
     return withDiskErrors(this.path, async () => {
       await this.#syncWriteHandle?.close();
+      while (this.#runningReads > 0) {
+        await (this.#readsEnded ??= withResolvers()).promise;
+        this.#readsEnded = undefined;
+      }
       await this.#handle.close();
     });
   }

@@ -187,11 +187,17 @@ export class SstableReader {
   }
 
   /** Reads blocks in the thread pool. */
-  read(first: number, end: number): Promise<StoredBlocks> {
-    return this.#context.latency.inThread(async () => {
+  async read(first: number, end: number): Promise<StoredBlocks> {
+    const { latency } = this.#context;
+    const queuedMs = latency.nowMs();
+    const thread = latency.takeThread();
+    if (thread !== undefined) await thread;
+    try {
       const into = this.#bufferForBlocks(first, end);
       return { first, end, into, bytes: await this.#file.read(this.index.offsetOf(first), into.length, into) };
-    });
+    } finally {
+      latency.releaseThread(queuedMs);
+    }
   }
 
   /**

@@ -95,7 +95,10 @@ export class LsmReadView {
   fetch(keys: readonly Key[], values: (Uint8Array | undefined)[]): ValueOrPromise<(Uint8Array | undefined)[]> {
     while (values.length < keys.length) {
       const found = this.#lookUp(keys[values.length]!);
-      if (found instanceof CacheMiss) return this.#fetchRemainingKeys(keys, values, found);
+      if (found instanceof CacheMiss)
+        return values.length === keys.length - 1
+          ? this.#fetchLastKey(keys[values.length]!, values, found)
+          : this.#fetchRemainingKeys(keys, values, found);
       values.push(found);
     }
     return values;
@@ -149,6 +152,21 @@ export class LsmReadView {
     const slice = scratchSliceOf(key);
     const value = findValueInBlock(slab, table, block, slice);
     return value === null ? this.#lookUpFrom(level + 1, key, slice) : value;
+  }
+
+  async #fetchLastKey(
+    key: Key,
+    values: (Uint8Array | undefined)[],
+    miss: CacheMiss,
+  ): Promise<(Uint8Array | undefined)[]> {
+    let found: LookupResult = miss;
+    while (found instanceof CacheMiss) {
+      const stored: StoredBlocks = await found.table.read(found.block, found.block + 1);
+      found = this.#resumeLookup(key, found, stored);
+      releaseBlocks(stored);
+    }
+    values.push(found);
+    return values;
   }
 
   /** `miss` is the result for the first key that has no value yet. */
