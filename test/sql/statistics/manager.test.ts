@@ -149,12 +149,19 @@ test('automatic statistics collection waits until a table stops growing', async 
   for (const statement of ['CREATE DATABASE db', 'USE db', 'CREATE TABLE t (id INT AUTO_INCREMENT PRIMARY KEY)'])
     await sql.query(statement);
   const rows = `VALUES ${Array(20).fill('()').join()}`;
-  fill = () => sql.query(`INSERT INTO t ${rows}`);
+  // A session runs one statement at a time, and the timers fire whenever they are due.
+  let last: Promise<unknown> = Promise.resolve();
+  const queryInTurn = (text: string) => {
+    const result = last.then(() => sql.query(text));
+    last = result;
+    return result;
+  };
+  fill = () => queryInTurn(`INSERT INTO t ${rows}`);
   await fill();
   await until(async () => looks > 25);
-  assert.deepEqual((await sql.query('SELECT * FROM mysql.innodb_table_stats')).rows, []);
+  assert.deepEqual((await queryInTurn('SELECT * FROM mysql.innodb_table_stats')).rows, []);
   fill = undefined;
-  const [[count]] = (await sql.query('SELECT COUNT(*) FROM t')).rows as [[string]];
+  const [[count]] = (await queryInTurn('SELECT COUNT(*) FROM t')).rows as [[string]];
   await until(() => isCollected(sql, 't', Number(count)));
   await sql.close();
 });
