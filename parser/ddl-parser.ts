@@ -2,6 +2,7 @@
  * Parses CREATE, ALTER, DROP, RENAME and TRUNCATE for databases, tables, indexes, views, stored programs and sequences.
  */
 
+import { sqlErrors } from '../engine/index.ts';
 import { AlterTableParser } from './alter-table-parser.ts';
 import type { TableName } from './ast.ts';
 import type {
@@ -85,12 +86,19 @@ export abstract class DdlParser extends AlterTableParser {
         this.recordClause(from, 'encryption');
       } else if (this.acceptAll('READ', 'ONLY')) {
         this.accept('=');
-        options.readOnly = this.accept('DEFAULT') ? false : this.integer() !== 0;
+        options.readOnly = this.#parseReadOnlyValue(options.readOnly);
         this.recordClause(from, 'read-only');
       } else if (this.is('PLACEMENT')) {
         options.placementPolicy = this.recordClause(from, this.placementPolicy());
       } else return options;
     }
+  }
+
+  /** `earlier` is the value of an earlier READ ONLY option of the same statement. */
+  #parseReadOnlyValue(earlier: boolean | undefined): boolean {
+    const value = this.accept('DEFAULT') ? false : this.integer() !== 0;
+    if (earlier === !value) throw sqlErrors.conflictingDeclarations('READ ONLY=0', 'READ ONLY=1');
+    return value;
   }
 
   #parseCreateTable(start: number): CreateTable | CreateTableLike {
