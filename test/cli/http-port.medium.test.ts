@@ -136,30 +136,58 @@ test('the audit log has the logins, failed ones too, and no password', async () 
   ok(!/secret|wrong/.test(log));
 });
 
-test('a transaction continues on whichever node gets its next request, until its own node is gone', async (t) => {
+test('on three nodes', async (t) => {
   const cluster = await startNodes(3, { environment: { SHOAL_HTTP_MODE: 'on', SHOAL_HTTP_PORT: '0' } });
   t.after(() => cluster.stop());
-  const ports = cluster.nodes.map(({ process }) => process?.roles.get('http')?.port as number);
+  const { nodes } = cluster;
+  const portOf = (at: number) => nodes[at % nodes.length]?.process?.roles.get('http')?.port as number;
+  const clientOn = (at: number) =>
+    clientOf(
+      'root+shop',
+      'http',
+      fetchVia(() => portOf(at)),
+    );
   let turn = 0;
-  const roundRobin = fetchVia(() => ports[turn++ % ports.length] as number);
+  const roundRobin = fetchVia(() => portOf(turn++));
   for (const sql of SETUP.split(';')) await clientOf('root', 'http', roundRobin).execute(sql);
-  for (const [login, scheme] of [
-    ['root+shop', 'http'],
-    ['tls+shop:secret', 'https'],
-  ] as const) {
-    const client = clientOf(login, scheme, roundRobin);
-    await client.execute('DELETE FROM t');
-    await client.transaction(async (transaction) => {
-      for (const id of [1, 2, 3]) await transaction.execute('INSERT INTO t VALUES (?)', [id]);
-      for (const _ of ports) equal(await firstValue(client, 'SELECT COUNT(*) FROM t'), '0');
-      for (const _ of ports) equal((await transaction.execute("SELECT REPEAT('é', 100000) FROM t")).size, 3);
-    });
-    equal(await firstValue(client, 'SELECT COUNT(*) FROM t'), '3');
-  }
-  turn = 2;
-  const connection = clientOf('root+shop', 'http', roundRobin).connection();
-  for (const sql of ['BEGIN', 'DO 0']) await connection.execute(sql);
-  await cluster.nodes[2]?.end('SIGKILL');
-  turn = 0;
-  await rejects(connection.execute('INSERT INTO t VALUES (4)'), { status: 502, message: /did not respond/ });
+
+  await t.test('a transaction continues on whichever node gets its next request', async () => {
+    for (const [login, scheme] of [
+      ['root+shop', 'http'],
+      ['tls+shop:secret', 'https'],
+    ] as const) {
+      const client = clientOf(login, scheme, roundRobin);
+      await client.execute('DELETE FROM t');
+      await client.transaction(async (transaction) => {
+        for (const id of [1, 2, 3]) await transaction.execute('INSERT INTO t VALUES (?)', [id]);
+        for (const _ of nodes) equal(await firstValue(client, 'SELECT COUNT(*) FROM t'), '0');
+        for (const _ of nodes) equal((await transaction.execute("SELECT REPEAT('é', 100000) FROM t")).size, 3);
+      });
+      equal(await firstValue(client, 'SELECT COUNT(*) FROM t'), '3');
+    }
+  });
+
+  await t.test('a node that shuts down refuses new work, and lets an open transaction commit', async () => {
+    const client = clientOn(1);
+    const connection = client.connection();
+    for (const sql of ['BEGIN', 'INSERT INTO t VALUES (5)']) await connection.execute(sql);
+    const ended = nodes[1]?.end('SIGTERM');
+    const untilRefused = async () => {
+      for (;;) await client.execute('DO 0');
+    };
+    await rejects(untilRefused(), { status: 503, message: /errno 1053/ });
+    for (const sql of ['INSERT INTO t VALUES (6)', 'COMMIT']) await connection.execute(sql);
+    await ended;
+    equal(await firstValue(clientOn(0), 'SELECT COUNT(*) FROM t WHERE id >= 5'), '2');
+    await nodes[1]?.start();
+  });
+
+  await t.test('a statement fails if the node of its transaction is gone', async () => {
+    turn = 2;
+    const connection = clientOf('root+shop', 'http', roundRobin).connection();
+    for (const sql of ['BEGIN', 'DO 0']) await connection.execute(sql);
+    await nodes[2]?.end('SIGKILL');
+    turn = 0;
+    await rejects(connection.execute('INSERT INTO t VALUES (4)'), { status: 502, message: /did not respond/ });
+  });
 });
