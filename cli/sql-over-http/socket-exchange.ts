@@ -51,9 +51,12 @@ export class SocketExchange implements HttpExchange {
         if (bytes <= maxBytes) chunks.push(chunk);
         else resolve(undefined);
       };
-      const finish = (): void => resolve(chunks.length === 1 ? chunks[0] : Buffer.concat(chunks));
       // Nobody receives the response to a request that breaks off, so it need not be told apart.
       const breakOff = (): void => resolve(undefined);
+      const finish = (): void => {
+        request.off('close', breakOff);
+        resolve(chunks.length === 1 ? chunks[0] : Buffer.concat(chunks));
+      };
       if (request.destroyed) breakOff();
       request.on('data', add).on('end', finish).on('close', breakOff);
     });
@@ -75,7 +78,7 @@ export class SocketExchange implements HttpExchange {
 
   end(status: number, headers: HttpHeaders, text: string | Uint8Array): void {
     const response = this.#response;
-    if (!response.headersSent) response.writeHead(status, { ...headers, 'content-length': Buffer.byteLength(text) });
+    if (!response.headersSent) response.writeHead(status, { 'content-length': Buffer.byteLength(text), ...headers });
     response.end(text);
   }
 

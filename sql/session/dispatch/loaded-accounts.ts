@@ -13,6 +13,8 @@ const LOOPBACK: ReadonlySet<string> = new Set(['localhost', '127.0.0.1', '::1'])
 export class LoadedAccounts implements AccountSource {
   readonly #server: ServerContext;
   readonly #roleSettings: RoleSettings;
+  /** Every HTTP request looks its account up. A changed account is a new object. */
+  readonly #credentials = new WeakMap<Account, AccountCredentials>();
 
   constructor(server: ServerContext, roleSettings: RoleSettings) {
     this.#server = server;
@@ -41,10 +43,13 @@ export class LoadedAccounts implements AccountSource {
     const account = this.match(user, host);
     if (account === undefined) return undefined;
     const { globals, usage } = this.#server;
-    return {
-      ...credentialsOf(account),
-      isExpired: globals.number('disconnect_on_expired_password') === 1 && isPasswordExpired(this.#server, account),
-      tried: (isRight) => usage.recordLoginAttempt(account, isRight),
-    };
+    const isExpired =
+      isPasswordExpired(this.#server, account) && globals.number('disconnect_on_expired_password') === 1;
+    const known = this.#credentials.get(account);
+    if (known?.isExpired === isExpired) return known;
+    const tried = (isRight: boolean): void => usage.recordLoginAttempt(account, isRight);
+    const credentials = { ...credentialsOf(account), isExpired, tried };
+    this.#credentials.set(account, credentials);
+    return credentials;
   }
 }

@@ -1,14 +1,18 @@
 /** Decides whether a session can serve another client of the same account, and moves its light state in and out. */
 
-import { canonicalInt } from '../../../engine/index.ts';
+import { canonicalInt, type Datum } from '../../../engine/index.ts';
 import type { PortableState } from '../../protocol/mysql/session-port.ts';
 import { Diagnostics } from '../../statement/diagnostics.ts';
 import type { Session } from '../state/session.ts';
 
-/** Lists the settings that init_connect may also have changed. Two lists are compared by the identity of their items. */
+/** Lists the settings besides system variables that init_connect may also have changed. */
 function settingsOf({ state, process, login }: Session): readonly unknown[] {
-  const others: unknown[] = [state.planning.bindings, process.resourceGroup, login.access.roleText()];
-  return others.concat(state.variables.values, [...state.userVariables.values.values()]);
+  const { planning, userVariables } = state;
+  return [planning.bindings, process.resourceGroup, login.access.roleText(), ...userVariables.values.values()];
+}
+
+function haveSameItems(a: readonly unknown[], b: readonly unknown[]): boolean {
+  return a.length === b.length && a.every((item, at) => item === b[at]);
 }
 
 function holdsResources(session: Session): boolean {
@@ -45,20 +49,27 @@ export function exportState({ state, transaction }: Session, maxWarnings: number
 export class LoginState {
   readonly #session: Session;
   readonly #settings: readonly unknown[];
+  readonly #variables: readonly Datum[];
+  /** A generation of the session's variables in which they had these values. It saves comparing hundreds of them. */
+  #variablesGeneration: number;
   readonly #portable: PortableState;
   readonly #generation: number;
 
   constructor(session: Session) {
     this.#session = session;
     this.#settings = settingsOf(session);
+    this.#variables = [...session.state.variables.values];
+    this.#variablesGeneration = session.state.variables.generation;
     this.#portable = exportState(session, 0);
     this.#generation = loginGenerationOf(session);
   }
 
   get hasOwnState(): boolean {
-    if (holdsResources(this.#session)) return true;
-    const now = settingsOf(this.#session);
-    return now.length !== this.#settings.length || now.some((item, at) => item !== this.#settings[at]);
+    if (holdsResources(this.#session) || !haveSameItems(settingsOf(this.#session), this.#settings)) return true;
+    const { values, generation } = this.#session.state.variables;
+    if (generation !== this.#variablesGeneration && !haveSameItems(values, this.#variables)) return true;
+    this.#variablesGeneration = generation;
+    return false;
   }
 
   get isOutdated(): boolean {

@@ -77,6 +77,8 @@ export class GlobalVariables {
 }
 
 export class SessionVariables {
+  /** Increases whenever a stored value may have changed. */
+  generation = 0;
   readonly #globals: GlobalVariables;
   #values: Datum[];
   readonly #computed: ReadonlyMap<string, ComputedVariable>;
@@ -95,6 +97,7 @@ export class SessionVariables {
   /** Restores the values of a new connection. */
   reset(): void {
     this.#values = this.#globals.copy();
+    this.generation++;
   }
 
   /** Returns the session value, or the global value for a variable without session scope. */
@@ -116,11 +119,12 @@ export class SessionVariables {
   }
 
   set(definition: VariableDefinition, value: Datum): void {
+    if (this.#values[definition.index] !== value) this.generation++;
     this.#values[definition.index] = value;
   }
 
   setByName(name: string, value: Datum): void {
     const definition = findVariable(name);
-    if (definition !== undefined) this.#values[definition.index] = value;
+    if (definition !== undefined) this.set(definition, value);
   }
 }

@@ -31,8 +31,13 @@ export function checkTransport({ requiresSecureTransport }: AccountSource, isSec
 
 /** Throws SqlError 1045, 1862, 3118 and 3955. */
 export function checkLoginAllowed(account: AccountCredentials | undefined, attempt: LoginAttempt): void {
-  const denied = (): Error => sqlErrors.accessDenied(attempt.user, attempt.host, attempt.usedPassword);
   account?.tried?.(attempt.accepted);
+  checkAdmission(account, attempt);
+}
+
+/** Like `checkLoginAllowed`, but it neither counts a failed login nor resets their count. */
+export function checkAdmission(account: AccountCredentials | undefined, attempt: LoginAttempt): void {
+  const denied = (): Error => sqlErrors.accessDenied(attempt.user, attempt.host, attempt.usedPassword);
   if (account === undefined || !attempt.accepted) throw denied();
   if (account.locked) throw sqlErrors.accountHasBeenLocked(account.user, account.hostPattern);
   if (account.requireTls && !(attempt.tls && meetsCertificateRequirements(account, attempt.certificate)))

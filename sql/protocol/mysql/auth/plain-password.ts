@@ -4,7 +4,7 @@ import { defined } from '../../../../base/index.ts';
 import { SqlError } from '../../../../engine/index.ts';
 import type { AccountCredentials } from '../../../schema/privilege/account-store.ts';
 import type { AccountSource } from '../session-port.ts';
-import { checkLoginAllowed, checkTransport } from './admission.ts';
+import { checkAdmission, checkLoginAllowed, checkTransport } from './admission.ts';
 import { storedPasswords } from './authenticator.ts';
 import { checkPassword } from './caching-sha2-password.ts';
 import { hashNativePassword } from './native-password.ts';
@@ -59,14 +59,10 @@ export async function areCredentialsStillValid(
   const account = await sessions.findAccount(user, host);
   if (account?.user !== before.user || account.hostPattern !== before.hostPattern) return false;
   if (account.globalGrants !== before.globalGrants) return false;
-  if (!storedPasswords(account).some((stored) => Buffer.compare(stored, hash) === 0)) return false;
+  if (!storedPasswords(account).some((stored) => stored === hash || Buffer.compare(stored, hash) === 0)) return false;
   try {
     checkTransport(sessions, tls);
-    // This is no new attempt, so it does not reset the count of failed logins.
-    checkLoginAllowed(
-      { ...account, tried: () => undefined },
-      { user, host, tls, accepted: true, usedPassword: hash.length > 0 },
-    );
+    checkAdmission(account, { user, host, tls, accepted: true, usedPassword: hash.length > 0 });
     return true;
   } catch (error) {
     if (error instanceof SqlError) return false;
