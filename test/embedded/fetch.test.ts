@@ -198,6 +198,18 @@ test('accounts, privileges and global variables apply to the next request', asyn
   await rejects(client.execute('SELECT 1'), /errno 3118/);
 });
 
+test('failed logins block an account, even for a password that is remembered', async () => {
+  await using db = await origin.fork();
+  await db.query('ALTER USER app FAILED_LOGIN_ATTEMPTS 2 PASSWORD_LOCK_TIME 1');
+  const client = clientOf(db, 'app', 'sécret');
+  await client.execute('DO 1');
+  await rejects(clientOf(db, 'app', 'one').execute('DO 1'), /errno 1045/);
+  await rejects(clientOf(db, 'app', 'two').execute('DO 1'), /errno 3955/);
+  await rejects(client.execute('DO 1'), /errno 3955/);
+  await db.query('ALTER USER app ACCOUNT UNLOCK');
+  await client.execute('DO 1');
+});
+
 test('a session is refused for another account, also with an edited token', async () => {
   await using db = await origin.fork();
   const { session } = await post(db, { query: 'BEGIN' });

@@ -38,6 +38,8 @@ export interface AccountCredentials {
   readonly isExpired?: boolean;
   /** Called with the result of every password attempt. Throws SqlError 3955 if the account is blocked. */
   tried?(isRight: boolean): void;
+  /** Whether failed logins have blocked the account. */
+  isBlocked?(): boolean;
 }
 
 /**

@@ -44,28 +44,42 @@ export class AccountUsage {
     this.#clock = clock;
   }
 
+  /** Returns for how many more days failed logins block the account, which is 0 if they do not. */
+  blockedDays({ user, host, policy, unlocking }: Account): number {
+    const { failedAttempts = 0, lockDays = 0 } = policy ?? {};
+    if (failedAttempts === 0 || lockDays === 0) return 0;
+    const known = this.#loginFailures.get(accountName(user, host));
+    if (known === undefined || known.unlocking !== unlocking || known.count < failedAttempts) return 0;
+    return lockDays === UNBOUNDED_LOCK_TIME
+      ? Number.POSITIVE_INFINITY
+      : Math.max(0, known.day + lockDays - this.#today);
+  }
+
+  get #today(): number {
+    return Math.floor(this.#clock.nowMs() / DAY_MS);
+  }
+
   /** Records a login attempt. Throws 3955 if this or earlier failures have blocked the account. */
-  recordLoginAttempt({ user, host, policy, unlocking }: Account, isRight: boolean): void {
+  recordLoginAttempt(account: Account, isRight: boolean): void {
+    const { user, host, policy, unlocking } = account;
     const { failedAttempts = 0, lockDays = 0 } = policy ?? {};
     if (failedAttempts === 0 || lockDays === 0) return;
     const name = accountName(user, host);
-    const day = Math.floor(this.#clock.nowMs() / DAY_MS);
     const blocked = (remaining: number): Error => {
       const shown = (days: number): string => (lockDays === UNBOUNDED_LOCK_TIME ? 'unlimited' : String(days));
       return sqlErrors.accountBlocked(user, host, shown(lockDays), shown(remaining), failedAttempts);
     };
-    const known = this.#loginFailures.get(name);
-    let count = known !== undefined && known.unlocking === unlocking ? known.count : 0;
-    if (known !== undefined && count >= failedAttempts) {
-      const remaining = known.day + lockDays - day;
-      if (lockDays === UNBOUNDED_LOCK_TIME || remaining > 0) throw blocked(remaining);
-      count = 0;
-    }
+    const remaining = this.blockedDays(account);
+    if (remaining > 0) throw blocked(remaining);
     if (isRight) {
       this.#loginFailures.delete(name);
       return;
     }
-    this.#loginFailures.set(name, { unlocking, count: count + 1, day });
+    const known = this.#loginFailures.get(name);
+    // The count starts again after an unlock, and when a block has expired.
+    const count =
+      known !== undefined && known.unlocking === unlocking && known.count < failedAttempts ? known.count : 0;
+    this.#loginFailures.set(name, { unlocking, count: count + 1, day: this.#today });
     if (count + 1 >= failedAttempts) throw blocked(lockDays);
   }
 

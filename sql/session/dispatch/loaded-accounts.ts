@@ -48,7 +48,8 @@ export class LoadedAccounts implements AccountSource {
     const known = this.#credentials.get(account);
     if (known?.isExpired === isExpired) return known;
     const tried = (isRight: boolean): void => usage.recordLoginAttempt(account, isRight);
-    const credentials = { ...credentialsOf(account), isExpired, tried };
+    const isBlocked = (): boolean => usage.blockedDays(account) > 0;
+    const credentials = { ...credentialsOf(account), isExpired, tried, isBlocked };
     this.#credentials.set(account, credentials);
     return credentials;
   }

@@ -58,7 +58,7 @@ export async function areCredentialsStillValid(
 ): Promise<boolean> {
   const account = await sessions.findAccount(user, host);
   if (account?.user !== before.user || account.hostPattern !== before.hostPattern) return false;
-  if (account.globalGrants !== before.globalGrants) return false;
+  if (account.globalGrants !== before.globalGrants || account.isBlocked?.() === true) return false;
   if (!storedPasswords(account).some((stored) => stored === hash || Buffer.compare(stored, hash) === 0)) return false;
   try {
     checkTransport(sessions, tls);
