@@ -1,6 +1,6 @@
 /**
- * A buffer pool for reads of data files. V8 marks its whole heap after every 64 MB of off-heap allocations, so a scan that allocated
- * fresh buffers would trigger that several times a second and take CPU from other sessions.
+ * A buffer pool for reads of data files. V8 marks its whole heap after every 64 MB of off-heap allocations, so a
+ * scan that allocated fresh buffers would trigger that several times a second and take CPU from other sessions.
  */
 
 const SIZE_GRANULARITY_BYTES = 32 << 10;
