@@ -92,7 +92,6 @@ export async function writeExamples(directory: string, examples: readonly Exampl
 }
 
 const TYPED = `
-import { Client } from '@planetscale/database'
 import { type Fault, prepared, type Session, Shoal, Snapshot, SqlError } from 'shoal'
 
 const fault: Fault = 'deadlock'
@@ -108,26 +107,29 @@ export async function others(db: Shoal): Promise<unknown[] | string | undefined>
   return db.run('').then(() => arrays.rows[0], (error) => (error instanceof SqlError ? error.code : undefined))
 }
 export const live = (db: Shoal) => db.live<{ readonly n: number }>('SELECT 1 AS n').subscribe(({ rows }) => rows[0]?.n)
-export const overHttp = (db: Shoal) => new Client({ url: 'http://root@localhost', fetch: db.fetch })
 export const fresh = prepared(async (db: Shoal) => use(await db.session()), { files: ['a'] })
 export const later = Snapshot.load('x').then((from) => Shoal.create({ from })).then((db) => db.faults.next(fault))
 `;
 
+const TYPED_WITH_DRIVER = `
+import { Client } from '@planetscale/database'
+import type { Shoal } from 'shoal'
+
+export const overHttp = (db: Shoal) => new Client({ url: 'http://root@localhost', fetch: db.fetch })
+`;
+
+/** Shoal's types must not need the DOM library. Those of PlanetScale's driver do. */
+const TYPED_PROGRAMS = [
+  { name: 'typed', text: TYPED, lib: 'es2022,esnext.disposable' },
+  { name: 'typed-with-driver', text: TYPED_WITH_DRIVER, lib: 'es2022,esnext.disposable,dom' },
+];
+
 /** The types, as strict programs of both kinds see them. */
 export async function checkTypes(directory: string, environment: NodeJS.ProcessEnv): Promise<void> {
-  for (const name of ['typed.mts', 'typed.cts']) await writeFile(join(directory, name), TYPED);
-  const flags = [
-    '--noEmit',
-    '--strict',
-    '--module',
-    'nodenext',
-    '--target',
-    'es2022',
-    '--lib',
-    'es2022,esnext.disposable',
-  ];
-  await run('npx', ['tsc', ...flags, '--types', 'node', 'typed.mts', 'typed.cts'], {
-    cwd: directory,
-    env: environment,
-  });
+  const flags = ['--noEmit', '--strict', '--module', 'nodenext', '--target', 'es2022', '--types', 'node'];
+  for (const { name, text, lib } of TYPED_PROGRAMS) {
+    const files = [`${name}.mts`, `${name}.cts`];
+    for (const file of files) await writeFile(join(directory, file), text);
+    await run('npx', ['tsc', ...flags, '--lib', lib, ...files], { cwd: directory, env: environment });
+  }
 }

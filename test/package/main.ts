@@ -61,8 +61,8 @@ async function check(what: string, action: () => Promise<void>): Promise<boolean
     return true;
   } catch (error) {
     failed++;
-    const { stderr = '' } = error as { readonly stderr?: string };
-    console.log(`FAIL ${what}\n${String(error)}\n${stderr}`);
+    const { stdout = '', stderr = '' } = error as { readonly stdout?: string; readonly stderr?: string };
+    console.log(`FAIL ${what}\n${String(error)}\n${stdout}${stderr}`);
     return false;
   }
 }
