@@ -1,9 +1,20 @@
 /** Presents a request of Node's HTTP server to the handler of SQL over HTTP. */
 
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import type { ValueOrPromise } from '../../base/index.ts';
 import type { HttpClient, HttpExchange, HttpHeaders } from '../../sql/index.ts';
+
+function clientOf(socket: Socket, host: string): HttpClient {
+  const tls = socket instanceof TLSSocket;
+  return {
+    host,
+    tls,
+    tlsDetails: () =>
+      tls && !socket.destroyed ? { version: socket.getProtocol() ?? '', cipher: socket.getCipher().name } : undefined,
+  };
+}
 
 export class SocketExchange implements HttpExchange {
   readonly method: string;
@@ -17,16 +28,9 @@ export class SocketExchange implements HttpExchange {
 
   /** A client that reads nothing of a response for `writeTimeoutMs` is disconnected. */
   constructor(request: IncomingMessage, response: ServerResponse, host: string, writeTimeoutMs: () => number) {
-    const { socket } = request;
-    const tls = socket instanceof TLSSocket;
     this.method = request.method ?? '';
     this.path = request.url ?? '';
-    this.client = {
-      host,
-      tls,
-      tlsDetails: () =>
-        tls && !socket.destroyed ? { version: socket.getProtocol() ?? '', cipher: socket.getCipher().name } : undefined,
-    };
+    this.client = clientOf(request.socket, host);
     this.#request = request;
     this.#response = response;
     this.#writeTimeoutMs = writeTimeoutMs;
@@ -40,8 +44,19 @@ export class SocketExchange implements HttpExchange {
     return this.#request.headers[name]?.toString();
   }
 
+  readBody(maxBytes: number): ValueOrPromise<Uint8Array | undefined> {
+    const request = this.#request;
+    const length = Number(request.headers['content-length']);
+    // A short body usually arrives together with the headers.
+    const hasArrived = length > 0 && length <= maxBytes && request.readableLength === length;
+    if (!hasArrived) return this.#receiveBody(maxBytes);
+    const body: Buffer = request.read();
+    request.resume();
+    return body;
+  }
+
   /** The rest of a body that is too long is read and dropped, so that the client gets to see the response. */
-  readBody(maxBytes: number): Promise<Uint8Array | undefined> {
+  #receiveBody(maxBytes: number): Promise<Uint8Array | undefined> {
     const request = this.#request;
     return new Promise((resolve) => {
       const chunks: Buffer[] = [];

@@ -3,6 +3,7 @@
 import { deepEqual, equal, match, ok, rejects } from 'node:assert/strict';
 import { request as plainRequest } from 'node:http';
 import { request as tlsRequest } from 'node:https';
+import { connect } from 'node:net';
 import { after, test } from 'node:test';
 import { Client, type Config } from '@planetscale/database';
 import { createConnection } from 'mysql2/promise';
@@ -61,6 +62,39 @@ test('the unmodified driver connects, and HTTPS on the same port satisfies REQUI
   await rejects(clientOf('tls:secret').execute('DO 1'), { status: 401 });
   const { rows } = await clientOf('tls:secret', 'https').execute("SHOW STATUS LIKE 'Ssl_version'");
   deepEqual(rows, [{ Variable_name: 'Ssl_version', Value: 'TLSv1.3' }]);
+});
+
+test('a body may come with its headers, after them or in chunks, on one connection', async () => {
+  const socket = connect(port, '127.0.0.1').setEncoding('latin1');
+  const received = socket[Symbol.asyncIterator]();
+  const head = (...lines: string[]) =>
+    [`POST ${PATH} HTTP/1.1`, 'host: localhost', `authorization: Basic ${btoa('app:secret')}`, ...lines, '\r\n'].join(
+      '\r\n',
+    );
+  const bodyOf = (n: number) => `{"query": "SELECT ${n}"}`;
+  const { length } = bodyOf(0);
+  const whole = (n: number) => head(`content-length: ${length}`) + bodyOf(n);
+  let text = '';
+  const until = async (part: string) => {
+    while (!text.includes(part)) {
+      const { done, value } = await received.next();
+      ok(!done, text);
+      text += value;
+    }
+  };
+  const untilRow = (n: number) => until(`"values":"${btoa(String(n))}"`);
+  socket.write(whole(1));
+  await untilRow(1);
+  socket.write(head(`content-length: ${length}`, 'expect: 100-continue') + bodyOf(2).slice(0, 5));
+  await until('100 Continue');
+  socket.write(bodyOf(2).slice(5));
+  await untilRow(2);
+  socket.write(`${head('transfer-encoding: chunked')}${length.toString(16)}\r\n${bodyOf(3)}\r\n0\r\n\r\n`);
+  socket.write(whole(4) + whole(5));
+  await untilRow(5);
+  const values = [...text.matchAll(/"values":"(.*?)"/g)].map(([, value]) => atob(value as string));
+  deepEqual(values, ['1', '2', '3', '4', '5']);
+  socket.destroy();
 });
 
 test('only pages of an allowed origin may send requests, and only with a password', async () => {

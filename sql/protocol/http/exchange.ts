@@ -18,8 +18,8 @@ export interface HttpExchange {
   readonly client: HttpClient;
   /** `name` is in lower case. */
   header(name: string): string | undefined;
-  /** Resolves to undefined if the body is longer than `maxBytes`. */
-  readBody(maxBytes: number): Promise<Uint8Array | undefined>;
+  /** Returns undefined if the body is longer than `maxBytes`. */
+  readBody(maxBytes: number): ValueOrPromise<Uint8Array | undefined>;
   /** Sends a part of a response with status 200. It returns a promise under backpressure, which never rejects. */
   write(headers: HttpHeaders, text: string): ValueOrPromise<void>;
   /** Sends the response, or its last part, in which case `status` and `headers` are ignored. */
