@@ -4,6 +4,7 @@
  */
 
 import {
+  chain,
   compareStrings,
   groupBy,
   type Key,
@@ -300,8 +301,10 @@ export class AccountStore {
   }
 
   /** Reads the accounts again if another server changed them. */
-  async refresh(): Promise<void> {
-    if (versionText(await this.#storage.getLatest(accountsVersionKey)) !== this.#version) await this.reload();
+  refresh(): ValueOrPromise<void> {
+    return chain(this.#storage.getLatest(accountsVersionKey), (version) =>
+      versionText(version) === this.#version ? undefined : this.reload(),
+    );
   }
 
   /**

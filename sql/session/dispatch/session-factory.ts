@@ -76,8 +76,9 @@ export class SqlSessionFactory implements SessionFactory<ClientSession> {
     let cause = `no response within ${waitMs / 1000} seconds`;
     try {
       const confirmed = settings?.areCurrent() === false ? settings.confirm() : undefined;
-      const refreshed = Promise.all([accounts.refresh(), confirmed]).then(() => true);
-      if (await withTimeout(env.timers, waitMs, refreshed)) return;
+      const refreshed = accounts.refresh();
+      if (confirmed === undefined && refreshed === undefined) return;
+      if (await withTimeout(env.timers, waitMs, Promise.all([refreshed, confirmed]))) return;
       cause = storage.outageCause?.() ?? cause;
     } catch (error) {
       if (!(error instanceof TransactionError)) throw error;
