@@ -532,13 +532,16 @@ export class SqlPlanner implements StatementPlanner {
     statement: Statement,
     source: Uint8Array,
     request: PlanRequest,
-    { pinned, hasRead, owner }: OlderSnapshotTransaction,
+    transaction: OlderSnapshotTransaction,
   ): ExecutablePlan {
-    const newest = this.catalog.snapshot();
-    const over = (schema: CatalogSnapshot): CatalogSnapshot => this.#temporaryTables?.over(schema) ?? schema;
+    const stored = this.schemaBehind(transaction);
+    const schema = this.#temporaryTables?.over(stored) ?? stored;
+    return runToCompletion(this.#planWithSchema(statement, source, request, schema));
+  }
+
+  schemaBehind({ pinned, hasRead, owner }: OlderSnapshotTransaction): CatalogSnapshot {
     const hasWritten = (tableId: number): boolean => this.catalog.metadataLocks.holdsSharedLock(owner, tableId);
-    const schema = new TransactionSchema(newest, { pinned, hasRead, hasWritten });
-    return runToCompletion(this.#planWithSchema(statement, source, request, over(schema)));
+    return new TransactionSchema(this.catalog.snapshot(), { pinned, hasRead, hasWritten });
   }
 
   /** Throws 1146. */

@@ -41,8 +41,8 @@ export const OPERATION_FAILED: MaintenanceMessage = ['status', 'Operation failed
 export const TABLE_ERRORS: ReadonlySet<number> = new Set([1049, 1146, 1347]);
 
 /** Throws 1049, 1146, 1347. */
-export function storedTable({ planner, state }: Session, { schema, name }: TableName): TableInfo {
-  return planner.storedTable(schema?.name ?? state.database ?? '', name.name);
+export function storedTable(session: Session, { schema, name }: TableName, planner = session.planner): TableInfo {
+  return planner.storedTable(schema?.name ?? session.state.database ?? '', name.name);
 }
 
 /** Runs an operation on each table, and returns a row for each of its messages. */

@@ -24,9 +24,17 @@ import {
   type TableCheck,
 } from '../../schema/table/check-indexes.ts';
 import { RecordChecksum } from '../../schema/table/record-checksum.ts';
+import { SchemaChangedError } from '../../statement/statement-context.ts';
+import { MAX_REPLANS } from '../state/limits.ts';
 import type { Session } from '../state/session.ts';
 import type { CommandResult } from './command.ts';
-import { type MaintenanceMessage, qualifiedName, storedTable, TABLE_ERRORS } from './maintenance-rows.ts';
+import {
+  type MaintenanceMessage,
+  OPERATION_FAILED,
+  qualifiedName,
+  storedTable,
+  TABLE_ERRORS,
+} from './maintenance-rows.ts';
 import { resultColumn, textColumn } from './rows.ts';
 
 /** TIMESTAMP values are read as they are stored. */
@@ -34,13 +42,24 @@ function createIndexCheckContext(session: Session, reader: Reader): IndexCheckCo
   return { reader, zone: UTC, yieldPoint: new Task(session.env, session).yieldPoint() };
 }
 
-/** Runs `work` on a snapshot of committed data, which is protected from garbage collection until it finishes. */
-async function withSnapshot<T>(session: Session, work: (host: IndexCheckContext) => Promise<T>): Promise<T> {
-  const { storage } = session.server;
-  const snapshot = storage.snapshot(session.transaction.mode.past?.ts ?? (await storage.currentTs()));
+/**
+ * Runs `work` on a snapshot of committed data, which is protected from garbage collection until it finishes. The tables
+ * have their definitions of that time, since a schema change may rewrite index entries before this gateway has loaded it.
+ * Throws 1049, 1146, 1347.
+ */
+async function withSnapshot<T>(
+  session: Session,
+  names: readonly TableName[],
+  work: (host: IndexCheckContext, tables: readonly TableInfo[]) => Promise<T>,
+): Promise<T> {
+  const { planner, server, transaction } = session;
+  const ts = transaction.mode.past?.ts ?? (await server.storage.currentTs());
+  const snapshot = server.storage.snapshot(ts);
   const release = snapshot.hold();
   try {
-    return await work(createIndexCheckContext(session, snapshot));
+    const atSnapshot = planner.withSchema(await planner.catalog.snapshotAt(ts));
+    const tables = names.map((name) => storedTable(session, name, atSnapshot));
+    return await work(createIndexCheckContext(session, snapshot), tables);
   } finally {
     release();
   }
@@ -50,11 +69,11 @@ async function withSnapshot<T>(session: Session, work: (host: IndexCheckContext)
 
 /** Checks one table and returns its result messages. Errors that abort the statement are thrown. */
 export async function checkTable(session: Session, name: TableName): Promise<readonly MaintenanceMessage[]> {
-  const table = storedTable(session, name);
   let check: TableCheck;
   try {
-    check = await withSnapshot(session, (host) => checkIndexes(host, table));
+    check = await withSnapshot(session, [name], (host, [table]) => checkIndexes(host, table as TableInfo));
   } catch (error) {
+    if (error instanceof SqlError && TABLE_ERRORS.has(error.errno)) return [['Error', error.message], OPERATION_FAILED];
     if (error instanceof SqlError || !(error instanceof RangeError || error instanceof TypeError)) throw error;
     return [
       ['Error', `A row cannot be read: ${error.message}`],
@@ -77,24 +96,26 @@ function indexInconsistencyMessage({ rows }: TableCheck, { index, entries, fault
 }
 
 /** ADMIN CHECK TABLE. It returns no rows on success, and throws error 8223 for the first inconsistency. */
-export async function adminCheck(session: Session, names: readonly TableName[]): Promise<void> {
-  const tables = names.map((name) => storedTable(session, name));
-  for (const table of tables) {
-    const { indexes } = await withSnapshot(session, (host) => checkIndexes(host, table));
-    for (const { index, faults } of indexes) {
-      const [fault] = faults;
-      if (fault !== undefined) throw sqlErrors.dataInconsistent(table.name, index, fault);
+export function adminCheck(session: Session, names: readonly TableName[]): Promise<void> {
+  return withSnapshot(session, names, async (host, tables) => {
+    for (const table of tables) {
+      const { indexes } = await checkIndexes(host, table);
+      for (const { index, faults } of indexes) {
+        const [fault] = faults;
+        if (fault !== undefined) throw sqlErrors.dataInconsistent(table.name, index, fault);
+      }
     }
-  }
+  });
 }
 
 /* ------------------------------------------------------------------ checksums */
 
+const TABLE_DEF_CHANGED = 1412;
 const CHECKSUM_COLUMNS = [textColumn('Table', 128), resultColumn('Checksum', fieldTypes.bigint())];
 
 /**
- * CHECKSUM TABLE. It computes the same values as MySQL, on the current transaction's view. A missing table gives NULL
- * and a warning.
+ * CHECKSUM TABLE. It computes the same values as MySQL, on the current transaction's view. A table that is missing, or
+ * was rebuilt after the view was opened, gives NULL and a warning.
  */
 export async function checksumTables(
   session: Session,
@@ -108,15 +129,25 @@ export async function checksumTables(
 
 /** QUICK asks for a stored checksum. As in InnoDB, there is none, so the result is NULL. */
 async function checksumOf(session: Session, name: TableName, options: readonly string[]): Promise<number | null> {
-  let table: TableInfo;
-  try {
-    table = storedTable(session, name);
-  } catch (error) {
-    if (!(error instanceof SqlError) || !TABLE_ERRORS.has(error.errno)) throw error;
-    session.state.warn({ level: 'Error', errno: error.errno, message: error.message });
-    return null;
+  const { planner, transaction } = session;
+  for (let replans = 0; replans <= MAX_REPLANS; replans++) {
+    try {
+      const behind = transaction.olderSnapshot;
+      const table = storedTable(session, name, behind && planner.withSchema(planner.schemaBehind(behind)));
+      return options.includes('quick') ? null : await checksumRows(session, table);
+    } catch (error) {
+      if (error instanceof SchemaChangedError) continue;
+      if (!(error instanceof SqlError && (TABLE_ERRORS.has(error.errno) || error.errno === TABLE_DEF_CHANGED)))
+        throw error;
+      session.state.warn({ level: 'Error', errno: error.errno, message: error.message });
+      return null;
+    }
   }
-  if (options.includes('quick')) return null;
+  throw sqlErrors.informationSchemaChanged();
+}
+
+/** Throws SchemaChangedError if the schema changes before the snapshot is taken. */
+async function checksumRows(session: Session, table: TableInfo): Promise<number> {
   const { transaction } = session;
   transaction.startStatement({ readTables: [table.id] });
   const checksum = new RecordChecksum(table);
@@ -139,22 +170,21 @@ const ADMIN_CHECKSUM_COLUMNS = [
 ];
 
 /** ADMIN CHECKSUM TABLE, which checksums the stored keys and values of rows and indexes. */
-export async function adminChecksum(session: Session, names: readonly TableName[]): Promise<CommandResult> {
-  const rows: Datum[][] = [];
-  for (const name of names) {
-    const table = storedTable(session, name);
-    let checksum = 0n;
-    let pairs = 0;
-    let bytes = 0;
-    const add = (key: Key, value: Uint8Array): void => {
-      checksum ^= crc64(keyToBytes(key), value);
-      pairs++;
-      bytes += key.length + value.length;
-    };
-    await withSnapshot(session, async (host) => {
+export function adminChecksum(session: Session, names: readonly TableName[]): Promise<CommandResult> {
+  return withSnapshot(session, names, async (host, tables) => {
+    const rows: Datum[][] = [];
+    for (const [i, table] of tables.entries()) {
+      let checksum = 0n;
+      let pairs = 0;
+      let bytes = 0;
+      const add = (key: Key, value: Uint8Array): void => {
+        checksum ^= crc64(keyToBytes(key), value);
+        pairs++;
+        bytes += key.length + value.length;
+      };
       for (const range of tableRanges(table)) await forEachKvPair(host, range, add);
-    });
-    rows.push([name.schema?.name ?? session.state.database, table.name, checksum, pairs, bytes]);
-  }
-  return { columns: ADMIN_CHECKSUM_COLUMNS, rows };
+      rows.push([names[i]?.schema?.name ?? session.state.database, table.name, checksum, pairs, bytes]);
+    }
+    return { columns: ADMIN_CHECKSUM_COLUMNS, rows };
+  });
 }

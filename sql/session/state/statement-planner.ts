@@ -60,6 +60,8 @@ export interface StatementPlanner {
     request: PlanRequest,
     transaction: OlderSnapshotTransaction,
   ): ExecutablePlan;
+  /** Returns the stored tables as the consistent reads of `transaction` see them. */
+  schemaBehind(transaction: OlderSnapshotTransaction): CatalogSnapshot;
   /** Plans one batch of LOAD DATA. `ignore` is set by IGNORE or implied by LOCAL. Throws SqlError. */
   planLoad(statement: LoadData, request: PlanRequest, ignore: boolean, batch: LoadBatch): ExecutablePlan;
   /** Plans binlog row events as one statement. Throws errors 1146 and 1347. */
