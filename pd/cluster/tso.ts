@@ -18,6 +18,8 @@ export const TSO_SAVE_WINDOW_MS = 3000;
 export const CLOCK_SLEW_FRACTION = 0.01;
 /** Timestamps that are ahead by no more than this, as after a restart, wait for the wall clock. */
 const MAX_WALL_CLOCK_WAIT_MS = 10_000;
+/** How far the durable bound is kept ahead of timestamps that wait for the wall clock. Only the counter uses it up. */
+const WAITING_SAVE_WINDOW_MS = 10;
 /** When the logical counter would exceed this value, the physical part advances even though the clock has not. */
 const MAX_LOGICAL_COUNTER = LOGICALS_PER_MS - 1;
 
@@ -28,12 +30,15 @@ export class TimestampState {
   /** The physical time of the timestamps at `#monotonicMs`, with fractions of a millisecond. */
   #fractionalPhysicalMs: number;
   #monotonicMs: number | undefined;
+  /** The latest reading of the wall clock. */
+  #wallMs: number;
 
   /** `durableBoundMs` is the bound read from disk, or 0 for a new cluster. */
   constructor(durableBoundMs: number, nowMs: number) {
     this.#physicalMs = Math.max(durableBoundMs, nowMs);
     this.#persistedUpperBoundMs = durableBoundMs;
     this.#fractionalPhysicalMs = this.#physicalMs;
+    this.#wallMs = nowMs;
   }
 
   /** Returns the time to pass to `take` and `nextBoundToPersistMs`: the wall clock, unless that is far behind the timestamps. */
@@ -42,6 +47,7 @@ export class TimestampState {
     const monotonicMs = clock.monotonicMs();
     const elapsedMs = monotonicMs - (this.#monotonicMs ?? monotonicMs);
     this.#monotonicMs = monotonicMs;
+    this.#wallMs = wallMs;
     const runningMs = this.#fractionalPhysicalMs + elapsedMs * (1 - CLOCK_SLEW_FRACTION);
     this.#fractionalPhysicalMs =
       runningMs - wallMs > MAX_WALL_CLOCK_WAIT_MS ? runningMs : Math.max(this.#fractionalPhysicalMs, wallMs);
@@ -51,7 +57,11 @@ export class TimestampState {
   /** Returns the next bound to persist, or undefined while the current one is far enough ahead. */
   nextBoundToPersistMs(nowMs: number): number | undefined {
     const needMs = Math.max(this.#physicalMs, nowMs);
-    return this.#persistedUpperBoundMs - needMs < TSO_SAVE_WINDOW_MS / 2 ? needMs + TSO_SAVE_WINDOW_MS : undefined;
+    // A window that began at waiting timestamps would put them further ahead with each restart.
+    const windowStartMs = needMs - this.#wallMs > MAX_WALL_CLOCK_WAIT_MS ? needMs : this.#wallMs;
+    const boundMs = (share: number): number =>
+      Math.max(windowStartMs + share * TSO_SAVE_WINDOW_MS, needMs + share * WAITING_SAVE_WINDOW_MS);
+    return this.#persistedUpperBoundMs < boundMs(1 / 2) ? Math.floor(boundMs(1)) : undefined;
   }
 
   /** Raises all future timestamps to at least `physicalMs`, regardless of the clock. */

@@ -100,3 +100,21 @@ test('the timestamp oracle rejects a damaged file of its persisted upper bound',
     /does not hold a valid upper bound/,
   );
 });
+
+test('restarts in quick succession leave timestamps at most one window ahead of the clock', async () => {
+  const world = new SimulatedWorld(5);
+  const machine = world.machine('pd');
+  let last = 0n;
+  for (let life = 0; life < 30; life++) {
+    const oracle = await world.settle(
+      LocalTimestampOracle.open({ clock: machine.clock, disk: machine.disk, path: '/pd/tso' }),
+    );
+    const ts: Ts = await world.settle(Promise.resolve(oracle.getTs()));
+    assert.ok(ts > last);
+    last = ts;
+    const aheadMs = physicalMsOf(ts) - machine.clock.nowMs();
+    assert.ok(aheadMs <= TSO_SAVE_WINDOW_MS, `after ${life} restarts, timestamps are ${aheadMs} ms ahead`);
+    await world.run(100);
+    machine.crash();
+  }
+});
