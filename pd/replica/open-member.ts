@@ -8,7 +8,7 @@
  */
 
 import { crc32 } from 'node:zlib';
-import { assert, ConfigError, type Disk, DiskError, whyTooNew } from '../../base/index.ts';
+import { assert, ConfigError, type Disk, DiskError, type Env, pause, whyTooNew } from '../../base/index.ts';
 import { EMPTY_CONF_STATE } from '../../raft/index.ts';
 import { readTsoUpperBound } from '../server/local-oracle.ts';
 import { verifyStandaloneDirectory } from '../server/verify-standalone.ts';
@@ -21,7 +21,7 @@ import {
 } from '../state/durable-state.ts';
 import { Journal, type JournalRecord, type OpenedJournal } from './journal.ts';
 import type { Member } from './member.ts';
-import { replayJournalState } from './rebuild.ts';
+import { replayJournalState, safetyGapLeftMs } from './rebuild.ts';
 import { encodeMap, type MapChange, type SharedMap, withChange } from './shared-map.ts';
 import { encodePdState, memberAddition, tsoBoundChange } from './shared-state.ts';
 
@@ -126,7 +126,7 @@ function throwUnreadableMemberError(error: unknown): never {
  * or is incomplete.
  */
 export async function openMember(
-  disk: Disk,
+  { disk, clock, timers }: Pick<Env, 'disk' | 'clock' | 'timers'>,
   directory: string,
   name: string,
   beginning: MemberInit,
@@ -148,7 +148,9 @@ export async function openMember(
     const { self, source, rebuild } = beginning;
     const known =
       lone === undefined ? replayJournalState(rounds) : await convertStandalonePdState(disk, directory, lone);
-    return await initialize(self, firstJournalRecord([self], await rebuild(known)), source);
+    const rebuilt = await rebuild(known);
+    await pause(timers, safetyGapLeftMs(rebuilt, clock.nowMs()));
+    return await initialize(self, firstJournalRecord([self], rebuilt), source);
   }
   if (lone === undefined && record !== undefined) {
     await markStateMoved(disk, statePath);

@@ -15,6 +15,7 @@ import {
   type Ts,
 } from '../../base/index.ts';
 import { decodeConfChange } from '../../raft/index.ts';
+import { TSO_SAVE_WINDOW_MS } from '../cluster/tso.ts';
 import { PdError } from '../protocol/messages.ts';
 import type { StoreDescriptor } from '../protocol/meta.ts';
 import { type DurableState, newClusterState } from '../state/durable-state.ts';
@@ -82,6 +83,14 @@ export function rebuildStateFromStores(known: SharedMap, witnesses: readonly Sto
   const boundMs = Math.max(tsoBoundInMap(known), seenMs) + TIMESTAMP_SAFETY_GAP_MS;
   const kept = withoutMembers(known);
   return withChange(new Map([...kept, ...encodePdState(state)]), tsoBoundChange(boundMs));
+}
+
+/**
+ * Returns how long the clock needs to pass the safety gap of a rebuilt state. Timestamps that started sooner would stay
+ * ahead of it for many minutes. A longer distance is not due to the gap, and is not waited for.
+ */
+export function safetyGapLeftMs(rebuilt: SharedMap, nowMs: number): number {
+  return Math.min(Math.max(0, tsoBoundInMap(rebuilt) - nowMs), TIMESTAMP_SAFETY_GAP_MS + 2 * TSO_SAVE_WINDOW_MS);
 }
 
 /**

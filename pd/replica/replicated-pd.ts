@@ -125,7 +125,7 @@ export class ReplicatedPd {
     const { clock, timers, random, disk } = env;
     await disk.makeDirectory(directory);
     const moves = await readMemberMoves(disk, directory);
-    const { self, journal, rounds } = await openMember(disk, directory, name, beginning);
+    const { self, journal, rounds } = await openMember(env, directory, name, beginning);
     let replica: Replica | undefined;
     const heardAt = new Map<number, string>();
     const transport = connect(

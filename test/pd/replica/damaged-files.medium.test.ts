@@ -14,7 +14,7 @@ import { type DirectoryImage, damagesOf, imageOf, openDamaged, scratchDirectory 
 const MEMBERS = parseInitialCluster('pd=127.0.0.1:2379');
 
 function open(directory: string, beginning: MemberInit = { kind: 'group', members: MEMBERS }) {
-  return openMember(realEnv.disk, directory, 'pd', beginning);
+  return openMember(realEnv, directory, 'pd', beginning);
 }
 
 function vote(term: number): JournalRecord {

@@ -20,7 +20,7 @@ async function start(seed: number, failureDetector?: FailureDetector<number>) {
   for (const { memberId, name } of MEMBERS) {
     const env = world.machine(name);
     await world.settle(env.disk.makeDirectory('/pd'));
-    const opened = await world.settle(openMember(env.disk, '/pd', name, { kind: 'group', members: MEMBERS }));
+    const opened = await world.settle(openMember(env, '/pd', name, { kind: 'group', members: MEMBERS }));
     const send = (messages: readonly Message[]): void => {
       counts.messages += messages.length;
       for (const message of messages) {

@@ -5,7 +5,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { gunzipSync } from 'node:zlib';
-import { composeTs, physicalMsOf, type StoreId, type Ts } from '../../../base/index.ts';
+import { composeTs, NO_TS, physicalMsOf, type StoreId, type Ts } from '../../../base/index.ts';
 import { PlacementDriver } from '../../../pd/index.ts';
 import { parseInitialCluster, ReplicatedPd, rebuildStateFromStores } from '../../../pd/rpc/index.ts';
 import { type SimulatedMachine, SimulatedWorld } from '../../simulation/env/index.ts';
@@ -110,4 +110,26 @@ test('PD is rebuilt from its old directory and the state of the stores, once per
     machine.crash();
   }
   assert.equal(occasions, 2);
+});
+
+test('timestamps are not ahead of the clock after PD is rebuilt right after an outage, also repeatedly', async () => {
+  const world = new SimulatedWorld(4);
+  const machine = world.machine('pd');
+  const lone = await world.settle(PlacementDriver.open({ env: machine, directory: '/pd', clusterId: 77n }));
+  let maxTs = await world.settle(Promise.resolve(lone.getTs()));
+  await world.settle(lone.close());
+  const rebuild = async (known: ReadonlyMap<string, string>) =>
+    rebuildStateFromStores(known, [{ clusterId: 77n, store: aStore(4), maxId: 5000, maxTs, gcSafePoint: NO_TS }]);
+  for (const source of ['first', 'second']) {
+    const self = { memberId: 9, name: 'pd', address: 'pd:2379' };
+    const options = { env: machine, directory: '/pd', name: 'pd', connect: () => ({ send: () => undefined }) };
+    const member = await world.settle(
+      ReplicatedPd.open({ ...options, beginning: { kind: 'rebuild', self, source, rebuild } }),
+    );
+    const ts = await world.settle(Promise.resolve((await leading(world, member)).getTs()));
+    assert.ok(physicalMsOf(ts) >= physicalMsOf(maxTs) + 10_000, 'the safety gap is kept');
+    assert.ok(physicalMsOf(ts) <= machine.clock.nowMs(), `${physicalMsOf(ts) - machine.clock.nowMs()} ms ahead`);
+    maxTs = ts;
+    machine.crash();
+  }
 });
