@@ -92,8 +92,9 @@ export interface EngineMemory {
   readonly blockCacheBytes: number;
   /** The indexes and Bloom filters of the tables. */
   readonly indexBytes: number;
-  /** LevelDB's own memtables take about as much again. */
   readonly memtableBytes: number;
+  /** An estimate of LevelDB's own memtables, which hold a copy of all but the transient one. */
+  readonly nativeMemtableBytes: number;
 }
 
 export interface LevelSize {

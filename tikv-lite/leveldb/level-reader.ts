@@ -159,6 +159,7 @@ export abstract class LevelReader {
       blockCacheBytes: cache.sizeBytes,
       indexBytes: metadataBytes,
       memtableBytes: this.memtableBytes + this.transientBytes,
+      nativeMemtableBytes: this.memtableBytes,
     };
   }
 

@@ -21,6 +21,8 @@ export function measureStoreMemory(budget: MemoryBudget, { engine }: Store): voi
   if (engine.memory === undefined) return;
   budget.trackUsage('range_cache', () => engine.memory?.rangeCacheBytes ?? 0);
   budget.trackUsage('block_cache', () => (engine.memory?.blockCacheBytes ?? 0) + (engine.memory?.indexBytes ?? 0));
-  // LevelDB holds a second copy of the memtables.
-  budget.trackUsage('write_buffers', () => 2 * (engine.memory?.memtableBytes ?? 0));
+  budget.trackUsage(
+    'write_buffers',
+    () => (engine.memory?.memtableBytes ?? 0) + (engine.memory?.nativeMemtableBytes ?? 0),
+  );
 }

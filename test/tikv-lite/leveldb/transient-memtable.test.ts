@@ -60,6 +60,7 @@ test('the transient memtable is bounded, and a flush writes its keys', async (t)
   const { engine } = await open(t, 16 << 10);
   for (let first = 0; first < 1500; first += 100) await engine.write([run(first, 100, 'lock')], UNSYNCED);
   assert.ok(engine.transientBytes > 0 && engine.transientBytes < 5 * (16 << 10));
+  assert.equal(engine.memory.nativeMemtableBytes, engine.memory.memtableBytes - engine.transientBytes);
   await engine.flush();
   assert.equal(engine.memory.memtableBytes, 0);
   assert.equal((await contents(engine)).size, 1500);
