@@ -56,6 +56,7 @@ export function queryWorkerSettings(
     takesHeavyQueries: helpers.takesHeavyQueries,
     isForced: helper.mode === 'all',
     temporaryDirectory,
+    isMemoryShort: () => memory.isNearlyUsedUp(),
     onDeath: (reason) => log.warn({ reason }, 'a helper process ended unexpectedly'),
   };
 }

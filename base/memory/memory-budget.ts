@@ -26,6 +26,9 @@ type MeasuredComponent = Exclude<MemoryPartName, 'heap' | 'statements' | 'other'
 /** The parts that are in this process and outside its heap. */
 const STORE_COMPONENTS: readonly MeasuredComponent[] = ['range_cache', 'block_cache', 'write_buffers'];
 
+/** The rest allows for the growth of a large write until the memory is released. */
+const NEARLY_USED_UP_SHARE = 0.85;
+
 export class MemoryBudget {
   readonly plan: MemoryPlan;
   /** The host as the server's layers should see it: with the memory and the heap that the budget gives them. */
@@ -59,6 +62,11 @@ export class MemoryBudget {
   /** Reports the memory of running statements apart from the rest of the heap. */
   trackStatementUsage(account: { readonly usedBytes: number; readonly limitBytes: number }): void {
     this.#statementMemory = account;
+  }
+
+  /** Returns whether memory that is kept only for speed should be released. */
+  isNearlyUsedUp(): boolean {
+    return this.usage().reduce((sum, { usedBytes }) => sum + usedBytes, 0) > NEARLY_USED_UP_SHARE * this.totalBytes;
   }
 
   usage(): readonly MemoryUse[] {

@@ -6,7 +6,7 @@
 import { type Env, PeriodicTask, type Processes } from '../../base/index.ts';
 import type { SqlError } from '../../engine/index.ts';
 import { HelperHandle, type QueryInWorker } from './helper-host.ts';
-import { MAX_FAILED_WORKER_STARTS, WORKER_IDLE_TIMEOUT_MS } from './limits.ts';
+import { MAX_FAILED_WORKER_STARTS, WORKER_IDLE_CHECK_MS, WORKER_IDLE_TIMEOUT_MS } from './limits.ts';
 import { ReadProxy } from './read-proxy.ts';
 
 export interface HelperSettings {
@@ -23,6 +23,8 @@ export interface HelperSettings {
   readonly isForced: boolean;
   /** The directory in which helpers create their spill directories. */
   readonly temporaryDirectory: string;
+  /** While this returns true, idle helpers stop early to release their memory. */
+  readonly isMemoryShort?: (() => boolean) | undefined;
   /** Called when a helper exits unexpectedly. */
   readonly onDeath?: ((reason: string) => void) | undefined;
 }
@@ -92,7 +94,7 @@ export class HelperPool {
       const { timers } = this.#env;
       this.#idleCheckTask = new PeriodicTask({
         timers,
-        intervalMs: WORKER_IDLE_TIMEOUT_MS / 5,
+        intervalMs: WORKER_IDLE_CHECK_MS,
         round: () => this.#stopIdleWorkers(),
       });
       this.#idleCheckTask.start();
@@ -118,7 +120,9 @@ export class HelperPool {
   #stopIdleWorkers(): void {
     const nowMs = this.#env.clock.monotonicMs();
     for (const host of this.#workers) {
-      if (host.runningQueryCount > 0 || nowMs - host.idleSinceMs < WORKER_IDLE_TIMEOUT_MS) continue;
+      const idleMs = host.runningQueryCount > 0 ? 0 : nowMs - host.idleSinceMs;
+      if (idleMs < WORKER_IDLE_CHECK_MS) continue;
+      if (idleMs < WORKER_IDLE_TIMEOUT_MS && this.#settings.isMemoryShort?.() !== true) continue;
       this.#workers.delete(host);
       host.kill();
     }

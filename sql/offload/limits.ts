@@ -27,6 +27,8 @@ export const CANCEL_TIMEOUT_MS = 3000;
 
 /** An idle helper is stopped after this time. */
 export const WORKER_IDLE_TIMEOUT_MS = 5 * 60_000;
+/** How often idle helpers are examined, and how long one may be idle while memory is short. */
+export const WORKER_IDLE_CHECK_MS = 1000;
 
 /** The estimated CPU time above which a query is offloaded. See `plan-weight.ts`. */
 export const HEAVY_QUERY_MICROS = 100_000;

@@ -75,6 +75,9 @@ test('the memory reported per component adds up to that of the process and its c
     helpers: 60,
     other: 80,
   });
+  assert.equal(budget.isNearlyUsedUp(), false);
+  budget.trackUsage('columnar', () => 600 * MB);
+  assert.equal(budget.isNearlyUsedUp(), true);
 });
 
 test('the heap may grow less between garbage collections as it approaches its part of the memory budget', () => {
