@@ -152,6 +152,7 @@ export class Pipeline {
         sessionKinds: await readInternedSettings(storage.snapshot(await storage.currentTs())),
         settings: files.settings,
         task: new Task(env),
+        host: env.host,
       });
       return new Pipeline(files, start, translator, options);
     } catch (error) {

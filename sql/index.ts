@@ -109,7 +109,7 @@ export {
 } from './schema/catalog/interned-settings.ts';
 export type { JobLease, JobLeases } from './schema/catalog/job-lease.ts';
 export { decodeRecord } from './schema/catalog/json-records.ts';
-export { decodeDatabase, decodeTable } from './schema/catalog/meta-json.ts';
+export { decodeDatabase, decodeTable, encodeTable } from './schema/catalog/meta-json.ts';
 export { parseSchemaKey, type SchemaKey } from './schema/catalog/meta-keys.ts';
 export { inTransaction } from './schema/catalog/metadata-transaction.ts';
 export { pagesOf, scanAll, scanLatest } from './schema/catalog/range-scans.ts';

@@ -237,6 +237,7 @@ export async function runBinlog(argv: readonly string[]): Promise<number> {
     temporaryFiles,
     storage: await openTestStorage(),
     task: new Task(realEnv),
+    host: realEnv.host,
   });
   if (values['transaction-mb'] !== undefined) {
     await runLarge(translator, temporaryFiles, Number(values['transaction-mb']) * 2 ** 20);

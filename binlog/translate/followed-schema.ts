@@ -5,7 +5,7 @@
  */
 
 import { createHash } from 'node:crypto';
-import { memoized } from '../../base/index.ts';
+import { type Host, isHeapTight, memoized } from '../../base/index.ts';
 import { type ForeignKeyInfo, isCascading, physicalIds, type TableInfo, valueFormatterOf } from '../../engine/index.ts';
 import {
   type CatalogDatabase,
@@ -24,6 +24,7 @@ import { tableMap } from '../format/table-map.ts';
 import type { RowMetadata } from '../format/table-metadata.ts';
 import type { KeyChange } from '../merge/committed-transaction.ts';
 import { type HashScanRisks, hashScanRisks } from './hash-scan.ts';
+import { ReleasableDefinition } from './releasable-definition.ts';
 import { StoredRowTranscoder } from './stored-rows.ts';
 import { hasOnlyRowKeys } from './write-set.ts';
 
@@ -175,8 +176,14 @@ export interface TableNames {
   readonly name: string;
 }
 
+/** A transaction adds about one definition, so releasing this many shrinks the heap without a long pause. */
+const RELEASED_PER_TRANSACTION = 8;
+
 interface KnownTable {
-  readonly info: TableInfo;
+  readonly id: number;
+  readonly definition: ReleasableDefinition;
+  readonly lookupKeys: readonly string[];
+  readonly partitionIds: readonly number[];
   /** Set if the table was renamed into another database and its record does not show that yet. */
   readonly database: string | undefined;
   /** Orders the tables by when their ids first appeared. */
@@ -208,6 +215,10 @@ export class TrackedSchema {
   readonly #databaseIds = new Map<string, number>();
   readonly #tablesByLookupKey = new Map<string, Set<KnownTable>>();
   readonly #tablesByPartitionId = new Map<number, KnownTable>();
+  /** The tables whose definitions are in the heap, oldest first. */
+  readonly #decoded = new Set<KnownTable>();
+  /** True if a definition has entered the heap since the last `releaseIfHeapIsTight`. */
+  #hasGrown = false;
   #nextPosition = 0;
   #changeCount = 0;
 
@@ -237,28 +248,62 @@ export class TrackedSchema {
     const old = this.#tables.get(info.id);
     if (old !== undefined) this.#removeTable(old);
     const position = old?.position ?? this.#nextPosition++;
-    const known: KnownTable = { info, database, position, followed: undefined, checkedAt: 0 };
+    const known: KnownTable = {
+      id: info.id,
+      definition: new ReleasableDefinition(info),
+      lookupKeys: lookupKeysOf(info),
+      partitionIds: info.partitioning === undefined ? [] : physicalIds(info),
+      database,
+      position,
+      followed: undefined,
+      checkedAt: 0,
+    };
     this.#tables.set(info.id, known);
-    for (const key of lookupKeysOf(info))
-      memoized(this.#tablesByLookupKey, key, () => new Set<KnownTable>()).add(known);
-    if (info.partitioning !== undefined) for (const id of physicalIds(info)) this.#tablesByPartitionId.set(id, known);
+    this.#infoOf(known);
+    for (const key of known.lookupKeys) memoized(this.#tablesByLookupKey, key, () => new Set<KnownTable>()).add(known);
+    for (const id of known.partitionIds) this.#tablesByPartitionId.set(id, known);
+  }
+
+  #infoOf(known: KnownTable): TableInfo {
+    this.#decoded.add(known);
+    this.#hasGrown = true;
+    return known.definition.info;
+  }
+
+  /**
+   * Moves some definitions out of a tight heap. DDL checks that the heap has room for the catalog's definitions, but a
+   * binlog that lags adds its own later. It must be called between transactions, because it replaces `TrackedTable`s.
+   */
+  releaseIfHeapIsTight(host: Host): void {
+    if (!this.#hasGrown) return;
+    this.#hasGrown = false;
+    if (!isHeapTight(host)) return;
+    let count = 0;
+    for (const known of this.#decoded) {
+      if (++count > RELEASED_PER_TRANSACTION) break;
+      this.#decoded.delete(known);
+      known.definition.release();
+      known.followed = undefined;
+    }
+    this.#changeCount++;
   }
 
   #removeTable(known: KnownTable): void {
-    this.#tables.delete(known.info.id);
-    for (const key of lookupKeysOf(known.info)) {
+    this.#tables.delete(known.id);
+    this.#decoded.delete(known);
+    for (const key of known.lookupKeys) {
       const group = this.#tablesByLookupKey.get(key);
       group?.delete(known);
       if (group?.size === 0) this.#tablesByLookupKey.delete(key);
     }
     // A table that replaces this one may already have taken over some partitions.
-    for (const id of physicalIds(known.info))
+    for (const id of known.partitionIds)
       if (this.#tablesByPartitionId.get(id) === known) this.#tablesByPartitionId.delete(id);
   }
 
   #lookUp(key: string): readonly TableInfo[] {
     const group = [...(this.#tablesByLookupKey.get(key) ?? [])];
-    return group.sort((left, right) => left.position - right.position).map(({ info }) => info);
+    return group.sort((left, right) => left.position - right.position).map((known) => this.#infoOf(known));
   }
 
   get hasJsonDefaults(): boolean {
@@ -282,11 +327,13 @@ export class TrackedSchema {
    */
   table(id: number): TrackedTable | undefined {
     const known = this.#tables.get(id) ?? this.#tablesByPartitionId.get(id);
-    if (known === undefined || known.info.view !== undefined) return undefined;
+    if (known === undefined) return undefined;
     if (known.followed !== undefined && known.checkedAt === this.#changeCount) return known.followed;
-    const database = known.database ?? this.databaseOf(known.info);
+    const info = known.followed?.info ?? this.#infoOf(known);
+    if (info.view !== undefined) return undefined;
+    const database = known.database ?? this.databaseOf(info);
     if (known.followed?.database === database) known.followed.forgetRelatedTables();
-    else known.followed = new TrackedTable(this, database, known.info);
+    else known.followed = new TrackedTable(this, database, info);
     known.checkedAt = this.#changeCount;
     return known.followed;
   }
@@ -325,7 +372,7 @@ export class TrackedSchema {
       const known = this.#tables.get(id);
       // Moving a table to another database deletes its old record and creates a new one.
       if (value !== undefined) this.#putTable(decodeTable(databaseId as TableInfo['databaseId'], value));
-      else if (known?.info.databaseId === databaseId) this.#removeTable(known);
+      else if (known?.definition.databaseId === databaseId) this.#removeTable(known);
     }
     this.#changeCount++;
   }

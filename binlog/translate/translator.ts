@@ -6,7 +6,14 @@
  * settings and on the committed transactions, so every binlog node writes identical bytes.
  */
 
-import { type Key, physicalMsOf, type Task, type TemporaryFiles, type ValueOrPromise } from '../../base/index.ts';
+import {
+  type Host,
+  type Key,
+  physicalMsOf,
+  type Task,
+  type TemporaryFiles,
+  type ValueOrPromise,
+} from '../../base/index.ts';
 import { automaticGtidTag, isRecordKey, parseGtid, stableTableId, tableIdOfKey } from '../../engine/index.ts';
 import {
   type BatchedTransaction,
@@ -80,6 +87,7 @@ export interface TranslatorOptions {
   /** Used to read the rows of bulk-filled tables. */
   readonly storage: Pick<Storage, 'snapshot' | 'garbage'>;
   readonly task: Task;
+  readonly host: Host;
   readonly form?: SecondaryLogFormat | undefined;
 }
 
@@ -110,6 +118,7 @@ export class Translator {
    * caller closes it.
    */
   translate(transaction: CommittedTransaction): ValueOrPromise<TranslatedTransaction> {
+    this.#context.schema.releaseIfHeapIsTight(this.#context.host);
     return this.#readTransactionItems(new TranslationState(transaction, this.#context, this.#settings));
   }
 
@@ -170,7 +179,7 @@ export class Translator {
   }
 }
 
-interface TranslationContext extends Pick<TranslatorOptions, 'temporaryFiles' | 'storage' | 'task' | 'form'> {
+interface TranslationContext extends Pick<TranslatorOptions, 'temporaryFiles' | 'storage' | 'task' | 'host' | 'form'> {
   readonly schema: TrackedSchema;
   readonly sessions: TransactionFrameCache;
   /** The buffer is reused for one transaction at a time. */

@@ -6,7 +6,7 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { createLogger, realEnv, TemporaryFiles } from '../../../base/index.ts';
+import { createLogger, type Host, realEnv, TemporaryFiles } from '../../../base/index.ts';
 import type { LogForker } from '../../../binlog/binlog-node.ts';
 import {
   BinlogNode,
@@ -28,6 +28,8 @@ export interface LoggedServerOptions {
   /** The memory limit for transactions that wait to be written. */
   readonly memoryBytes?: number;
   readonly featureVersion?: number;
+  /** The host that the binlog nodes see. */
+  readonly binlogHost?: Host;
 }
 
 function withoutOrder(feed: ChangeFeed): ChangeFeed {
@@ -46,6 +48,7 @@ function withoutOrder(feed: ChangeFeed): ChangeFeed {
 export async function openLoggedServer({
   hasOrderRecords = false,
   memoryBytes = 1 << 26,
+  binlogHost = realEnv.host,
   ...more
 }: LoggedServerOptions = {}) {
   const directory = await mkdtemp(join(tmpdir(), 'shoal-logged-'));
@@ -64,7 +67,7 @@ export async function openLoggedServer({
     forker?: LogForker,
   ): Promise<BinlogNode> =>
     BinlogNode.open({
-      env: realEnv,
+      env: { ...realEnv, host: binlogHost },
       logger: createLogger({ level: 'silent' }),
       directory: join(directory, name),
       storage,

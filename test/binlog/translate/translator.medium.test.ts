@@ -50,6 +50,7 @@ function openTranslator(): Translator {
     temporaryFiles,
     storage: server.catalog.storage,
     task: new Task(realEnv),
+    host: realEnv.host,
   });
 }
 
