@@ -3,7 +3,7 @@
  * For any other version, it is derived from the version that was indexed last, and visits only the changed objects.
  */
 
-import { memoized, PersistentMap } from '../../../../base/index.ts';
+import { memoized, PersistentMap, SoftMap } from '../../../../base/index.ts';
 import { changedObjects, type Databases, type InDatabase, type ObjectsOf } from './databases.ts';
 
 type IndexKey = string | number;
@@ -19,9 +19,10 @@ export class SchemaIndex<T> {
   readonly #objectsOf: ObjectsOf<T>;
   readonly #keysOf: (info: T, database: string) => readonly IndexKey[];
   readonly #entries = new WeakMap<Databases, IndexEntries<T>>();
-  readonly #lastIndexed = new WeakMap<object, Databases>();
+  /** An index that is rarely used keeps an old version alive, with the tables that were dropped since. */
+  readonly #lastIndexed = new SoftMap<object, Databases>();
 
-  /** The result of `keysOf` must depend only on its arguments. */
+  /** An index must be a module-level constant. The result of `keysOf` must depend only on its arguments. */
   constructor(objectsOf: ObjectsOf<T>, keysOf: (info: T, database: string) => readonly IndexKey[]) {
     this.#objectsOf = objectsOf;
     this.#keysOf = keysOf;
