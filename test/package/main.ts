@@ -252,7 +252,7 @@ async function otherEnvironmentsRun(directory: string): Promise<void> {
 const NPX_START = ['--no-install', 'shoal', 'start'];
 
 async function buildsAlone(clone: string): Promise<void> {
-  for (const made of ['dist', 'base/rpc/generated', 'embedded/generated'])
+  for (const made of ['dist', 'base/rpc/generated', 'engine/errors/generated'])
     await rm(join(clone, made), { recursive: true });
   await run('npm', ['run', 'build'], { cwd: clone, env: environment });
   if (!existsSync(join(clone, 'dist', 'cli', 'shoal.cjs'))) throw new Error('there is no program');
