@@ -253,8 +253,16 @@ function bytesText(value: Uint8Array): string {
 /** The start of the comments that hide the syntax of global indexes from MySQL. */
 export const GLOBAL_INDEX_COMMENT = '/*T![global_index]';
 
-/** Stands for PRIMARY KEY, but names an ordinary index for MySQL. */
-export const GLOBAL_PRIMARY_AS_PLAIN_KEY = `${GLOBAL_INDEX_COMMENT} PRIMARY */ KEY \`_global_primary\``;
+/**
+ * The same for syntax that TiDB lacks too. CDC tools such as go-mysql use TiDB's parser, which reads the comments of
+ * features that it knows, and they skip a statement that it rejects.
+ */
+export const GLOBAL_KEY_COMMENT = '/*T![shoal_global_key]';
+
+/** Returns text that stands for PRIMARY KEY, but names an ordinary index for readers that skip the comment. */
+export function globalPrimaryAsPlainKey(commentStart: string): string {
+  return `${commentStart} PRIMARY */ KEY \`_global_primary\``;
+}
 
 function shownIndexLine(table: TableInfo, index: IndexInfo, dialect: Dialect): string {
   // A snapshot needs a primary key even where the binlog has none.
@@ -270,12 +278,12 @@ export function isDemoted(table: TableInfo, index: IndexInfo): boolean {
 /** Formats an index for the binlog. A key that MySQL cannot enforce is extended by parts that Shoal ignores, or demoted. */
 export function indexLineForBinlog(table: TableInfo, index: IndexInfo): string {
   const added = (index.primary ? addedPrimaryKeyParts(table) : []).map(
-    ({ columnOffset }) => `${GLOBAL_INDEX_COMMENT} IGNORE */ ${quoteIdentifier(table.columns[columnOffset]!.name)}`,
+    ({ columnOffset }) => `${GLOBAL_KEY_COMMENT} IGNORE */ ${quoteIdentifier(table.columns[columnOffset]!.name)}`,
   );
   const line = indexLine(table, index, 'mysql', added);
   if (!isDemoted(table, index)) return line;
   return index.primary
-    ? line.replace('PRIMARY KEY', GLOBAL_PRIMARY_AS_PLAIN_KEY)
+    ? line.replace('PRIMARY KEY', globalPrimaryAsPlainKey(GLOBAL_INDEX_COMMENT))
     : line.replace('UNIQUE', `${GLOBAL_INDEX_COMMENT} UNIQUE */`);
 }
 

@@ -150,6 +150,16 @@ test('AUTO_RANDOM and SHARD_ROW_ID_BITS are logged in comments that MySQL skips'
   assert.match(await logged('ALTER TABLE r2 MODIFY id BIGINT /*T![auto_rand] AUTO_RANDOM(6) */'), altered);
 });
 
+test("the syntax of global keys that TiDB's parser rejects is logged in comments that it skips", async () => {
+  const logged = async (statement: string): Promise<string> => eventLines(await server.log([statement])).join();
+  const create = (name: string, day: string): Promise<string> =>
+    logged(`CREATE TABLE ${name} (id INT, day ${day}, PRIMARY KEY (id) GLOBAL) PARTITION BY HASH (day) PARTITIONS 2`);
+  assert.ok((await create('g1', 'INT NOT NULL')).includes('(`id`,/*T![shoal_global_key] IGNORE */ `day`)'));
+  await create('g2', 'INT');
+  const dropped = await logged('ALTER TABLE g2 DROP PRIMARY KEY');
+  assert.ok(dropped.includes('DROP /*T![shoal_global_key] PRIMARY */ KEY `_global_primary`'), dropped);
+});
+
 test('syntax that MySQL does not support is removed from logged DDL or put in comments', async () => {
   const told = async (statement: string): Promise<string> =>
     eventLines(await server.log([statement])).map((line) => line.replace(/^.*?\] /, ''))[0] ?? '';

@@ -17,7 +17,8 @@ import { canBeGlobal } from '../partitions/index-scope.ts';
 import {
   columnLine,
   GLOBAL_INDEX_COMMENT,
-  GLOBAL_PRIMARY_AS_PLAIN_KEY,
+  GLOBAL_KEY_COMMENT,
+  globalPrimaryAsPlainKey,
   indexLineForBinlog,
   isDemoted,
 } from '../show-create.ts';
@@ -32,7 +33,7 @@ export interface IndexChanges extends TableChange {
 
 function dropAction(table: TableInfo, index: IndexInfo): string {
   if (!index.primary) return `DROP KEY ${quoteIdentifier(index.name)}`;
-  return `DROP ${isDemoted(table, index) ? GLOBAL_PRIMARY_AS_PLAIN_KEY : 'PRIMARY KEY'}`;
+  return `DROP ${isDemoted(table, index) ? globalPrimaryAsPlainKey(GLOBAL_KEY_COMMENT) : 'PRIMARY KEY'}`;
 }
 
 /**
@@ -56,7 +57,8 @@ export function rewriteIndexActions(
       (repartitions && index.implied !== true && !(index.primary && keepsClusteredKey)));
   const [dropped, added] = [before.indexes.filter(isRewritten), after.indexes.filter(isRewritten)];
   // A replicated statement may demote a key for an exchange, which this server's own log does by itself.
-  if (![...dropped, ...added].some(isGlobalIndex) && !query.includes(GLOBAL_INDEX_COMMENT)) return [];
+  const hasKeyComments = query.includes(GLOBAL_INDEX_COMMENT) || query.includes(GLOBAL_KEY_COMMENT);
+  if (![...dropped, ...added].some(isGlobalIndex) && !hasKeyComments) return [];
   for (const action of actions) if (isReplaced(action, dropped)) editor.omit(action);
   for (const { options } of node.kind === 'alter-table' ? columnDefinitionsOf(node) : []) {
     for (const option of options) {
