@@ -27,12 +27,12 @@ function lastCharacterBoundary(charset: Charset, bytes: Uint8Array, from: number
 /** How many bytes of a bad string MySQL shows: \xF0\x9F\x90\x9F… */
 const MAX_BYTES_IN_ERROR = 6;
 
-/** Formats invalid bytes as MySQL's messages do. */
-export function formatBytesForError(bytes: Uint8Array): string {
+/** Formats invalid bytes as MySQL's messages do. In a wide character set, such as utf16, no byte is a character. */
+export function formatBytesForError(bytes: Uint8Array, isWide = false): string {
   let shown = '';
   for (const byte of bytes.subarray(0, MAX_BYTES_IN_ERROR)) {
     shown +=
-      byte >= 0x20 && byte < 0x7f
+      !isWide && byte >= 0x20 && byte < 0x7f
         ? String.fromCharCode(byte)
         : `\\x${byte.toString(16).toUpperCase().padStart(2, '0')}`;
   }

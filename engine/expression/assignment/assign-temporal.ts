@@ -55,7 +55,7 @@ function reportTemporalProblem(fault: Fault, text: string, site: AssignmentSite)
 export function assignDateTime(from: FieldType, to: FieldType): Assignment {
   switch (from.class) {
     case 'datetime':
-      return (value, site) => fitDateTime(value as DateTime, () => valueFormatterOf(from)(value), site);
+      return (value, site) => fitDateTime(value as DateTime, () => textInMessage(value as DateTime, from, site), site);
     case 'time':
       return (value, site) => {
         const today = currentLocalDate(site.context);
@@ -83,6 +83,13 @@ export function assignDateTime(from: FieldType, to: FieldType): Assignment {
       return (value, site) => fromText(formatValueForError(value, text(value)), site);
     }
   }
+}
+
+/** MySQL's messages show a DATETIME or TIMESTAMP with the fraction of the column. */
+function textInMessage(value: DateTime, from: FieldType, { column: { type: to }, context }: AssignmentSite): string {
+  if (from.name === 'date' || to.name === 'date') return valueFormatterOf(from)(value);
+  const rounded = context.sqlMode.timeTruncateFractional || value.hasZeroPart ? undefined : value.roundTo(to.scale);
+  return valueFormatterOf(to)(rounded ?? value.truncateTo(to.scale));
 }
 
 /** The fields are listed explicitly, because an object spread costs more than parsing the date. */

@@ -1,7 +1,7 @@
 /** Assignment to character and binary string columns, with character set checks, truncation and padding. */
 
 import { TextBuilder } from '../../../base/index.ts';
-import { padToCodeUnits } from '../../charset/charset.ts';
+import { codeUnitBytes, padToCodeUnits } from '../../charset/charset.ts';
 import { replaceUnmappedCodes } from '../../charset/unmapped-codes.ts';
 import { formatBytesForError, validPrefixBytes } from '../../charset/valid-prefix.ts';
 import { trimEndSpaces } from '../../charset/weighted-order.ts';
@@ -47,7 +47,7 @@ export function assignText(from: FieldType, to: FieldType): Assignment {
   const leavesCharset = from.charset.hasOwnCodes && from.charset !== to.charset;
   return (value, site) => {
     const given = text === undefined ? decodeInColumnCharset(binary(value), to, site) : text(value);
-    return fit(fitToCharset(leavesCharset ? replaceUnmappedCodes(given, from.charset) : given, to, site), site);
+    return fit(fitToCharset(leavesCharset ? replaceUnmappedCodes(given, from.charset) : given, from, to, site), site);
   };
 }
 
@@ -82,14 +82,14 @@ export function withBinaryInput(from: FieldType, to: FieldType, ofText: Assignme
 }
 
 /** Characters that the column's character set lacks raise an error in strict mode, and otherwise become '?'. */
-function fitToCharset(text: string, to: FieldType, site: AssignmentSite): string {
+function fitToCharset(text: string, from: FieldType, to: FieldType, site: AssignmentSite): string {
   if (to.charset.name === 'utf8mb4' || to.charset.canEncode(text)) return text;
   const result = new TextBuilder();
   let isReported = false;
   let at = 0;
   for (const character of text) {
     const fits = to.charset.canEncode(character);
-    if (!fits && !isReported) reportBadString(Buffer.from(text.slice(at)), site);
+    if (!fits && !isReported) reportMissingCharacter(text.slice(at), from, site);
     isReported ||= !fits;
     result.add(fits ? character : '?');
     at += character.length;
@@ -97,11 +97,15 @@ function fitToCharset(text: string, to: FieldType, site: AssignmentSite): string
   return result.toString();
 }
 
-function reportBadString(bytes: Uint8Array, site: AssignmentSite): void {
-  throwOrWarn(
-    site,
-    sqlErrors.truncatedWrongValueForField('string', formatBytesForError(bytes), site.column.name, site.row),
-  );
+/** The message shows the bytes of `rest` in the character set of the source. */
+function reportMissingCharacter(rest: string, from: FieldType, site: AssignmentSite): void {
+  if (from.class === 'string') reportBadString(from.charset.encode(rest), site, codeUnitBytes(from.charset) > 1);
+  else reportBadString(Buffer.from(rest), site);
+}
+
+function reportBadString(bytes: Uint8Array, site: AssignmentSite, isWide = false): void {
+  const shown = formatBytesForError(bytes, isWide);
+  throwOrWarn(site, sqlErrors.truncatedWrongValueForField('string', shown, site.column.name, site.row));
 }
 
 function fitCharacters(value: string, to: FieldType, site: AssignmentSite): string {
