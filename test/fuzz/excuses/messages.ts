@@ -102,7 +102,8 @@ const RULES: readonly MessageRule[] = [
       if (!isShrunk || text === undefined) return isShrunk && side === 'theirs' && message === NO_DECIMAL;
       if (side === 'ours' || text === '') return true;
       // MySQL converts the literals of a condition or an IN list before it reads a row.
-      const isLiteral = / (WHERE|ON|HAVING|IN) /.test(sql) && subexpressions.some((one) => one.sql === `'${text}'`);
+      const isLiteral =
+        / (WHERE|ON|HAVING|IN|ORDER BY) /.test(sql) && subexpressions.some((one) => one.sql === `'${text}'`);
       return (
         isLiteral ||
         // It also converts the left operand of ALL and ANY if the subquery has no row to compare it with.
@@ -170,8 +171,12 @@ const RULES: readonly MessageRule[] = [
   },
   {
     kind: 'condition-before-member-of',
-    covers: (message, side, { theirs }) =>
-      /^1064 .* near '(MEMBER )?OF\(/.test(theirs) && (side === 'theirs' || numberOf(message) === 3146),
+    covers: (message, side, { sql, theirs }) => {
+      const operator = /^1064 .* near '([<>=!]+ )/.exec(theirs)?.[1];
+      const isInOperand = operator !== undefined && new RegExp(`MEMBER OF\\([^()]* ${operator}`).test(sql);
+      const isRefused = isInOperand || /^1064 .* near '(MEMBER )?OF\(/.test(theirs);
+      return isRefused && (side === 'theirs' || numberOf(message) === 3146);
+    },
   },
   {
     kind: 'index-lookup-warning',
@@ -209,8 +214,11 @@ const RULES: readonly MessageRule[] = [
     kind: 'overlong-number-warning',
     covers: (message, side, { sql, tables }) =>
       side === 'theirs' &&
-      /^1292 Truncated incorrect DECIMAL value: '-?[\da-f]{17}/i.test(message) &&
-      (sql.includes('CONV(') || (!sql.startsWith('SELECT') && tables.includes(' YEAR '))),
+      ((/^1292 Truncated incorrect DECIMAL value: '-?[\da-f]{17}/i.test(message) &&
+        (sql.includes('CONV(') || (!sql.startsWith('SELECT') && tables.includes(' YEAR ')))) ||
+        // The largest DOUBLE, cut before its exponent.
+        (/^1292 Truncated incorrect DECIMAL value: '-?1\.797693134862315/.test(message) &&
+          sql.includes(' AS DECIMAL'))),
   },
   {
     kind: 'value-in-message',
@@ -256,7 +264,7 @@ const RULES: readonly MessageRule[] = [
     covers: (message, side, found) => {
       const withoutExpression = (text: string): string =>
         text.replace(
-          /^(1690 .* in|1264 .* for column(?= 'cast| '\w+\()|3156 .* from column|1267 .* for operation|1292 Truncated incorrect \S+ value:(?= '.*(?:\\x|[^ -~]|\d{4}:|(?:8[3-9]|9\d)\d:))) .*/is,
+          /^(1690 .* in|1264 .* for column(?= 'cast| '\w+\(| '\(null\)')|3156 .* from column|1267 .* for operation|1292 Truncated incorrect \S+ value:(?= '.*(?:\\x|[^ -~]|\d{4}:|(?:8[3-9]|9\d)\d:))) .*/is,
           '$1',
         );
       const others = messagesIn(found[side === 'ours' ? 'theirs' : 'ours']);

@@ -30,6 +30,14 @@ function isRepeatedTime(value: string): boolean {
   });
 }
 
+function convertsYear({ shape, operands }: Subexpression): boolean {
+  const isNoYear = (one: Subexpression): boolean =>
+    !is('year', 'null')(one) && !valuesOf(one).every((value) => /^(19|20)\d\d$/.test(value));
+  return (
+    operands.some(is('year')) && (/ AS (DATE|TIME)/.test(shape) || (COMPARING.test(shape) && operands.some(isNoYear)))
+  );
+}
+
 export const OPERAND_EXCUSES: readonly Excuse[] = [
   excuse(
     'null-safe-equal-to-nullif',
@@ -47,6 +55,22 @@ export const OPERAND_EXCUSES: readonly Excuse[] = [
     (suspect, { aspect }) =>
       aspect === 'outcome' &&
       choicesOf(suspect).some((one) => one.type.startsWith('TIMESTAMP') && valuesOf(one).some(isRepeatedTime)),
+  ),
+  excuse(
+    'repeated-hour-in-extreme',
+    ({ shape, operands: [operand] }, { aspect }) =>
+      aspect === 'rows' &&
+      /^(MIN|MAX)\(/.test(shape) &&
+      operand?.type.startsWith('TIMESTAMP') === true &&
+      new Set(valuesOf(operand).filter(isRepeatedTime)).size > 1,
+  ),
+  excuse(
+    'member-beside-json',
+    ({ shape, operands }) =>
+      /^\? (NOT )?IN \(\?/.test(shape) &&
+      is('integer', 'fraction')(operands[0]) &&
+      operands.some(is('json')) &&
+      operands.some(({ type }) => /^(ENUM|SET)/.test(type)),
   ),
   excuse('date-string-as-time', ({ shape, operands }) => {
     const hasBareDate = operands.some(
@@ -116,18 +140,13 @@ export const OPERAND_EXCUSES: readonly Excuse[] = [
   ),
   excuse(
     'year-column-conversion',
-    ({ shape, operands }) =>
-      operands.some(is('year')) &&
-      (/ AS (DATE|TIME)/.test(shape) ||
-        (COMPARING.test(shape) &&
-          operands.some(
-            (one) => !is('year', 'null')(one) && !valuesOf(one).every((value) => /^(19|20)\d\d$/.test(value)),
-          ))),
+    // The condition of a subquery may differ only where it uses an index.
+    (suspect) => convertsYear(suspect) || (suspect.shape.startsWith('(SELECT ') && suspect.operands.some(convertsYear)),
   ),
   excuse(
     'bit-column',
     ({ shape, operands }) =>
-      operands.some(is('bit')) && (CHOOSING.test(shape) || /^JSON_| AS (JSON|CHAR|BINARY)/.test(shape)),
+      operands.some(is('bit')) && (CHOOSING.test(shape) || /^JSON_| AS (JSON|CHAR|BINARY|DATE|TIME)/.test(shape)),
   ),
   excuse(
     'year-beside-unsigned',
@@ -271,6 +290,13 @@ export const OPERAND_EXCUSES: readonly Excuse[] = [
     ({ shape, operands }) =>
       /^(HEX|BIN|OCT|MAKETIME|SEC_TO_TIME|CHAR|BIT_\w+|ADDDATE|SUBDATE)\(|^~|[&|^]|<<|>>/.test(shape) &&
       operands.some((one) => is('fraction')(one) && valuesOf(one).some((value) => Math.abs(Number(value)) >= 9.2e18)),
+  ),
+  excuse(
+    'fraction-beyond-bigint-as-digits',
+    ({ shape, operands: [, digits] }) =>
+      /^(ROUND|TRUNCATE)\(/.test(shape) &&
+      digits?.type.startsWith('FLOAT') === true &&
+      valuesOf(digits).some((value) => Number(value) >= 9.2e18),
   ),
   excuse('rounding-of-last-digit', ({ shape, operands: [operand], ours, theirs }) => {
     const number = (text: string | null | undefined): number => Number(text?.replace(/[,:]/g, ''));
