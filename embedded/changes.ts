@@ -157,6 +157,7 @@ async function* changesInTransaction(
   from: ChangePosition,
   { instance, zone, ddl }: StreamOptions,
 ): AsyncGenerator<Change | TableChange> {
+  schema.releaseIfHeapIsTight(realEnv.host);
   const { commitTs, startTs } = transaction;
   const isKnown = commitTs === from.commitTs && startTs === from.startTs;
   const isBehind = commitTs === from.commitTs && startTs < from.startTs;
