@@ -59,9 +59,9 @@ export class TimestampState {
     const needMs = Math.max(this.#physicalMs, nowMs);
     // A window that began at waiting timestamps would put them further ahead with each restart.
     const windowStartMs = needMs - this.#wallMs > MAX_WALL_CLOCK_WAIT_MS ? needMs : this.#wallMs;
-    const boundMs = (share: number): number =>
-      Math.max(windowStartMs + share * TSO_SAVE_WINDOW_MS, needMs + share * WAITING_SAVE_WINDOW_MS);
-    return this.#persistedUpperBoundMs < boundMs(1 / 2) ? Math.floor(boundMs(1)) : undefined;
+    const dueBelowMs = Math.max(windowStartMs + TSO_SAVE_WINDOW_MS / 2, needMs + WAITING_SAVE_WINDOW_MS / 2);
+    if (this.#persistedUpperBoundMs >= dueBelowMs) return undefined;
+    return Math.floor(Math.max(windowStartMs + TSO_SAVE_WINDOW_MS, needMs + WAITING_SAVE_WINDOW_MS));
   }
 
   /** Raises all future timestamps to at least `physicalMs`, regardless of the clock. */
