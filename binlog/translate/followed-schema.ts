@@ -217,7 +217,7 @@ export class TrackedSchema {
   readonly #tablesByPartitionId = new Map<number, KnownTable>();
   /** The tables whose definitions are in the heap, oldest first. */
   readonly #decoded = new Set<KnownTable>();
-  /** True if a definition has entered the heap since the last `releaseIfHeapIsTight`. */
+  /** True if a definition may have entered the heap since the last `releaseIfHeapIsTight`. */
   #hasGrown = false;
   #nextPosition = 0;
   #changeCount = 0;
