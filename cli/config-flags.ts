@@ -138,7 +138,7 @@ export function withConfigFlags(command: Command, name: ConfigurableCommand): Co
     if (flag.endsWith('<ms>')) option.argParser(parseMilliseconds);
     command.addOption(option);
   }
-  return command.option('--config <file>', 'a TOML configuration file; see docs/configuration.md');
+  return command.option('--config <file>', 'a TOML configuration file; see docs/reference/configuration.md');
 }
 
 /** Returns the values of the flags that were given, in the shape of the configuration. */

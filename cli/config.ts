@@ -1,6 +1,6 @@
 /**
  * The configuration schema: every key with its type, range, default and description. One TOML file serves all commands.
- * `npm run docs` generates docs/configuration.md from this file, and `--help` shows the first sentence of a description.
+ * `npm run docs` generates docs/reference/configuration.md from this file, and `--help` shows the first sentence of a description.
  */
 
 import { z } from 'zod';
@@ -100,7 +100,7 @@ const server = z.strictObject({
   'status-port': sqlKey(port.default(10_080), STATUS_PORT_HELP),
   'sequencer-addr': sqlKey(
     optionalAddress.default(''),
-    'On TiKV, the address on which a gateway serves [AUTO_INCREMENT values](tikv.md#auto_increment) to the others. By default it is a free port on the network that leads to PD.',
+    'On TiKV, the address on which a gateway serves [AUTO_INCREMENT values](../operate/tikv.md#auto_increment) to the others. By default it is a free port on the network that leads to PD.',
   ),
   'advertise-sequencer-addr': sqlKey(
     optionalAddress.default(''),
@@ -112,7 +112,7 @@ const server = z.strictObject({
   ),
   cores: startKey(
     integer(0, 20).default(0),
-    'The number of cores to use for transactions, or 0 to keep the current number. The server runs as many [local nodes](operation.md#using-more-cores-on-one-machine) behind its MySQL port. A new data directory has one, and the number cannot be reduced.',
+    'The number of cores to use for transactions, or 0 to keep the current number. The server runs as many [local nodes](../operate/operation.md#using-more-cores-on-one-machine) behind its MySQL port. A new data directory has one, and the number cannot be reduced.',
   ),
   stores: startKey(
     integer(0, 20).default(0),
@@ -182,7 +182,7 @@ const node = z.strictObject({
   ),
   join: startKey(
     addresses.default([]),
-    'The addresses of nodes of the cluster that this node joins. If all [nodes](nodes.md) get the same list, the first one in it creates the cluster.',
+    'The addresses of nodes of the cluster that this node joins. If all [nodes](../operate/nodes.md) get the same list, the first one in it creates the cluster.',
   ),
   'pd-members': startKey(
     integer(3, 5)
@@ -259,7 +259,7 @@ const pd = z.strictObject({
   ),
   'clock-slew-percent': schedulingKey(
     integer(1, 50).default(1),
-    'How much slower than real time timestamps advance while they are [ahead of it](clocks.md#ending-a-skew).',
+    'How much slower than real time timestamps advance while they are [ahead of it](../operate/clocks.md#ending-a-skew).',
   ),
   'tikv-only': pdKey(
     onOrOff.default('off'),
@@ -336,7 +336,7 @@ const security = z
     'key-path': mutualTlsKey(path.default(''), 'The private key (PEM) of this process for mutual TLS.'),
     'tls-mode': mutualTlsKey(
       z.enum(['allow', 'prefer', 'require']).default('require'),
-      'The stage of turning mutual TLS on in a running cluster: allow, prefer or require. Only `require` [refuses plain connections](security.md#turning-it-on-in-a-running-cluster).',
+      'The stage of turning mutual TLS on in a running cluster: allow, prefer or require. Only `require` [refuses plain connections](../operate/security.md#turning-it-on-in-a-running-cluster).',
     ),
     'cert-allowed-cn': key(
       z.preprocess(parseList, z.array(z.string().min(1))).default([]),
@@ -357,7 +357,7 @@ const security = z
 const limits = z.strictObject({
   'memory-budget-mb': processKey(
     optionalMegabytes.default(0),
-    "The memory in MiB for the process and its children, or 0 for 80% of the machine's or the container's memory. It [sizes](memory.md) the caches, the write buffers, statements and helper processes.",
+    "The memory in MiB for the process and its children, or 0 for 80% of the machine's or the container's memory. It [sizes](../operate/memory.md) the caches, the write buffers, statements and helper processes.",
   ),
   'statement-memory-mb': sqlKey(
     optionalMegabytes.default(0),

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Runs `shoal` in a container. For a new server, `start` understands the MYSQL_* variables of MySQL's image and runs the scripts in
-# /docker-entrypoint-initdb.d. docs/in-tests.md lists them.
+# /docker-entrypoint-initdb.d. docs/start/in-tests.md lists them.
 set -eu
 
 text() {

@@ -1,5 +1,5 @@
 /**
- * `npm run docs`: generates the reference tables of docs/configuration.md and docs/metrics.md from the compiled code.
+ * `npm run docs`: generates the reference tables of docs/reference/configuration.md and docs/reference/metrics.md from the compiled code.
  * It replaces the text after the marker in each page. With `--check` it changes nothing, and fails if a page is stale.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -71,8 +71,8 @@ function metricTables(page) {
 }
 
 for (const [name, generate] of Object.entries({
-  'configuration.md': configurationTables,
-  'metrics.md': metricTables,
+  'reference/configuration.md': configurationTables,
+  'reference/metrics.md': metricTables,
 })) {
   const path = join(import.meta.dirname, '..', 'docs', name);
   const page = readFileSync(path, 'utf8');

@@ -1,7 +1,7 @@
 /**
  * Divides the memory budget of a server among its parts. Each part has a weight, a minimum that it needs to work, and
  * a maximum beyond which more is useless. Parts that the server lacks, or that are configured, leave the rest of the
- * budget to the others. All sizes are whole MiB. docs/memory.md has the results for some budgets.
+ * budget to the others. All sizes are whole MiB. docs/operate/memory.md has the results for some budgets.
  */
 
 import { apportion, type ShareRequest } from './apportion.ts';

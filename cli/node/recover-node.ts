@@ -65,7 +65,7 @@ export async function recoverNode(given: Config, flags: RecoverFlags): Promise<v
     );
   if (flags.move === undefined && (await readTopology(realEnv.disk, given)).nodes > 1)
     throw new ConfigError(
-      `${directory} holds several local nodes: run \`shoal store\` on it and on each of its store-N folders, and recover them as separate roles (see docs/nodes.md)`,
+      `${directory} holds several local nodes: run \`shoal store\` on it and on each of its store-N folders, and recover them as separate roles (see docs/operate/nodes.md)`,
     );
   const node = { ...given.node, addr: given.node.addr || (record.moves?.[record.address] ?? record.address) };
   // The store's warnings about the lost nodes would bury the question.

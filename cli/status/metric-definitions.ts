@@ -1,6 +1,6 @@
 /**
  * Every Prometheus metric that Shoal defines, with its type, label, help text and the commands that export it.
- * `npm run docs` generates docs/metrics.md from this table. Values are read when the metrics are scraped.
+ * `npm run docs` generates docs/reference/metrics.md from this table. Values are read when the metrics are scraped.
  */
 
 import type { Metrics } from '../../base/index.ts';

@@ -40,7 +40,7 @@ export interface Load {
 }
 
 export interface Problem {
-  /** One of the names in docs/troubleshooting.md. */
+  /** One of the names in docs/operate/troubleshooting.md. */
   readonly condition: string;
   readonly severity: 'degraded' | 'unavailable';
   readonly message: string;

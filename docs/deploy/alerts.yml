@@ -17,7 +17,7 @@ groups:
         labels: { severity: page }
         annotations:
           summary: PD has no leader, so no transaction can start
-          remedy: A majority of the PD members must be running and connected. If their data is lost, rebuild PD from the stores (docs/placement-drivers.md).
+          remedy: A majority of the PD members must be running and connected. If their data is lost, rebuild PD from the stores (docs/operate/placement-drivers.md).
 
       - alert: ShoalDriverQuorumAtRisk
         expr: |
@@ -27,7 +27,7 @@ groups:
         labels: { severity: page }
         annotations:
           summary: Only {{ $value }} PD members are up, and losing one more stops the cluster
-          remedy: Start the missing member, or remove it and add a new one (docs/placement-drivers.md).
+          remedy: Start the missing member, or remove it and add a new one (docs/operate/placement-drivers.md).
 
       - alert: ShoalPdDiskTrouble
         expr: shoal_pd_disk_full + shoal_pd_disk_slow > 0
@@ -58,7 +58,7 @@ groups:
         labels: { severity: page }
         annotations:
           summary: Store {{ $labels.store }} has failed and serves nothing
-          remedy: '`shoal ctl health` shows the cause. Repair the disk and restart the store, or restart it with an empty directory (docs/troubleshooting.md).'
+          remedy: '`shoal ctl health` shows the cause. Repair the disk and restart the store, or restart it with an empty directory (docs/operate/troubleshooting.md).'
 
       - alert: ShoalReplicaDiverged
         expr: max by (store) (shoal_health_problems{condition="replica-diverged"}) > 0
@@ -115,7 +115,7 @@ groups:
         labels: { severity: page }
         annotations:
           summary: '{{ $value }} regions have lost their quorum, and can be neither read nor written'
-          remedy: Restart the stores that are down. If they are permanently lost, run `shoal ctl recover` (docs/operation.md).
+          remedy: Restart the stores that are down. If they are permanently lost, run `shoal ctl recover` (docs/operate/operation.md).
 
       - alert: ShoalDiskNearlyFull
         expr: |
@@ -133,7 +133,7 @@ groups:
         labels: { severity: ticket }
         annotations:
           summary: The process {{ $labels.instance }} uses over 90% of its file descriptors
-          remedy: Raise the hard limit on open files (docs/sizing.md), or close idle connections.
+          remedy: Raise the hard limit on open files (docs/operate/sizing.md), or close idle connections.
 
       - alert: ShoalStoreSlow
         expr: shoal_store_slow_score > 80
@@ -172,14 +172,14 @@ groups:
         labels: { severity: page }
         annotations:
           summary: The binary log of {{ $labels.instance }} has stopped, because history that it needs was garbage collected
-          remedy: Run RESET MASTER, take a new backup, and give every replica and CDC tool a new snapshot (docs/garbage-collection.md).
+          remedy: Run RESET MASTER, take a new backup, and give every replica and CDC tool a new snapshot (docs/operate/garbage-collection.md).
 
       - alert: ShoalBinlogDiffers
         expr: shoal_binlog_differs == 1
         labels: { severity: page }
         annotations:
           summary: '{{ $labels.instance }} does not serve its binary log, because it differs from that of other nodes'
-          remedy: Find the right copy with `shoal ctl binlog check`, and run `shoal ctl binlog rebuild --from ADDRESS` (docs/binlog.md).
+          remedy: Find the right copy with `shoal ctl binlog check`, and run `shoal ctl binlog rebuild --from ADDRESS` (docs/integrate/binlog.md).
 
       - alert: ShoalClockSkew
         expr: abs(shoal_clock_skew_seconds) > 5
@@ -187,7 +187,7 @@ groups:
         labels: { severity: ticket }
         annotations:
           summary: Timestamps differ from the clock of {{ $labels.instance }} by {{ $value | humanizeDuration }}
-          remedy: Check the clocks of this machine and of PD. A restore to a time in this period is refused (docs/clocks.md).
+          remedy: Check the clocks of this machine and of PD. A restore to a time in this period is refused (docs/operate/clocks.md).
 
       - alert: ShoalReplicaBehind
         expr: shoal_binlog_reader_delay_seconds > 300

@@ -1,6 +1,6 @@
 /**
  * What happens to a statement that Shoal accepts but cannot honor completely: it raises a warning, or it is refused where
- * `shoal_strict_compatibility` is ON. Callers report before they change anything. See docs/compatibility.md.
+ * `shoal_strict_compatibility` is ON. Callers report before they change anything. See docs/reference/compatibility.md.
  */
 
 import { type Datum, type SqlError, type SqlWarning, sqlErrors } from '../../engine/index.ts';

@@ -27,32 +27,32 @@ const ORDERS = `
 
 export const FIXTURES: Readonly<Record<string, Fixture>> = {
   'README.md': { setup: 'DROP DATABASE shop', cleanup: 'RESET REPLICA ALL' },
-  'docs/arrow.md': {
+  'docs/integrate/arrow.md': {
     setup: 'SET GLOBAL local_infile = ON',
     preconditions: { 'IMPORT INTO': 'DELETE FROM item', 'LOAD DATA': 'DELETE FROM item' },
   },
-  'docs/backup.md': {
+  'docs/operate/backup.md': {
     setup: `${ORDERS} CREATE TABLE customer (id INT PRIMARY KEY); CREATE DATABASE crm`,
     preconditions: { 'RESTORE TABLE shop.orders FROM': 'DROP TABLE orders' },
     cleanup: 'DROP DATABASE IF EXISTS shop_old',
   },
-  'docs/binlog.md': { setup: 'DROP ROLE IF EXISTS reader' },
-  'docs/compatibility.md': { cleanup: 'SET PERSIST shoal_strict_compatibility = OFF' },
-  'docs/import.md': {
+  'docs/integrate/binlog.md': { setup: 'DROP ROLE IF EXISTS reader' },
+  'docs/reference/compatibility.md': { cleanup: 'SET PERSIST shoal_strict_compatibility = OFF' },
+  'docs/start/import.md': {
     setup: "SELECT * FROM item INTO OUTFILE '/data/items.parquet' FORMAT PARQUET; DELETE FROM item",
   },
-  'docs/in-tests.md': { setup: 'DROP TABLE item' },
-  'docs/migration.md': {
+  'docs/start/in-tests.md': { setup: 'DROP TABLE item' },
+  'docs/integrate/migration.md': {
     setup: "CHANGE REPLICATION SOURCE TO SOURCE_HOST = '127.0.0.1' FOR CHANNEL 'shoal'",
     cleanup: 'DROP USER IF EXISTS mover',
   },
-  'docs/placement.md': {
+  'docs/operate/placement.md': {
     setup: 'CREATE TABLE orders (year INT) PARTITION BY RANGE (year) (PARTITION y2019 VALUES LESS THAN (2020))',
   },
-  'docs/query-plans.md': {
+  'docs/sql/query-plans.md': {
     setup: 'CREATE TABLE post (id INT PRIMARY KEY, author INT, created DATETIME, KEY by_author (author))',
   },
-  'docs/recovery.md': {
+  'docs/operate/recovery.md': {
     setup: 'CREATE TABLE item_tag (id INT PRIMARY KEY); CREATE PROCEDURE restock() DO 0',
     preconditions: {
       RECYCLE_BIN: 'DROP TABLE item',
@@ -63,17 +63,17 @@ export const FIXTURES: Readonly<Record<string, Fixture>> = {
       'ADD COLUMN note': 'ALTER TABLE item DROP COLUMN note',
     },
   },
-  'docs/replication.md': { setup: ORDERS, cleanup: 'RESET REPLICA ALL' },
-  'docs/resource-groups.md': { setup: 'CREATE USER analyst' },
-  'docs/security.md': { cleanup: 'SET PERSIST require_secure_transport = OFF' },
-  'docs/sql-extensions.md': {
+  'docs/integrate/replication.md': { setup: ORDERS, cleanup: 'RESET REPLICA ALL' },
+  'docs/operate/resource-groups.md': { setup: 'CREATE USER analyst' },
+  'docs/operate/security.md': { cleanup: 'SET PERSIST require_secure_transport = OFF' },
+  'docs/sql/sql-extensions.md': {
     setup: `CREATE TABLE sale (id INT PRIMARY KEY, region INT, item INT, total INT); INSERT INTO sale VALUES (1, 1, 7, 30);
       CREATE VIEW this_year AS TABLE sale; CREATE VIEW last_year AS TABLE sale;
       CREATE TABLE ticket (id BIGINT PRIMARY KEY AUTO_INCREMENT)`,
     preconditions: { 'CREATE TABLE ticket': 'DROP TABLE ticket' },
   },
-  'docs/transactions.md': {
+  'docs/sql/transactions.md': {
     setup: 'CREATE TABLE account (id INT PRIMARY KEY, balance INT); INSERT INTO account VALUES (1, 100)',
   },
-  'docs/upgrade.md': { setup: 'CREATE TABLE job (id INT PRIMARY KEY, at TIMESTAMP, KEY by_time (at))' },
+  'docs/reference/advisories.md': { setup: 'CREATE TABLE job (id INT PRIMARY KEY, at TIMESTAMP, KEY by_time (at))' },
 };

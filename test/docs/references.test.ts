@@ -13,11 +13,11 @@ test('the page on errors lists exactly the numbers from 8000 to 9999 that the so
     .filter((name) => name.endsWith('.ts'))
     .map((name) => read(`engine/errors/${name}`));
   const defined = new Set(source.join('\n').match(/(?<=\(\s*)[89]\d{3}(?=,)/g));
-  assert.deepEqual(read('docs/errors.md').match(/(?<=^\| )\d+/gm), [...defined].sort());
+  assert.deepEqual(read('docs/reference/errors.md').match(/(?<=^\| )\d+/gm), [...defined].sort());
 });
 
 test('every source path on the architecture page exists', () => {
-  const paths = read('docs/architecture.md').match(/(?<=`)[\w-]+\/[\w./-]*(?=`)/g);
+  const paths = read('docs/internals/architecture.md').match(/(?<=`)[\w-]+\/[\w./-]*(?=`)/g);
   assert.deepEqual(
     paths?.filter((path) => !existsSync(join(root, path))),
     [],

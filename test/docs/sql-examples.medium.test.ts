@@ -1,7 +1,7 @@
 /** Runs the SQL examples of the manual on a real server, page by page and in the order in which they are written. */
 
 import assert from 'node:assert/strict';
-import { createReadStream, readdirSync, readFileSync } from 'node:fs';
+import { createReadStream } from 'node:fs';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -10,14 +10,14 @@ import { type Connection, createConnection, type RowDataPacket } from 'mysql2/pr
 import { parse, splitScript } from '../../parser/index.ts';
 import { type ServerProcess, startServer } from '../support/server-process.ts';
 import { FIXTURES, ONLY_PARSED, SHOP } from './fixtures.ts';
+import { MANUAL_PAGES, read } from './pages.ts';
 
-const root = join(import.meta.dirname, '..', '..', '..');
 /** The times in the examples lie before the server started. They are replaced by a time during the test. */
 const PAST_TIME = /'2026-03-01 [\d:]+'|NOW\(\) - INTERVAL \d+ \w+/g;
 
 /** Returns the statements of the page's `sql` blocks, and those after the prompt `>` in a shell transcript. */
 function statementsOf(page: string): readonly string[] {
-  const blocks = readFileSync(join(root, page), 'utf8').matchAll(/^ *```(\w*)\n([\s\S]*?)^ *```$/gm);
+  const blocks = read(page).matchAll(/^ *```(\w*)\n([\s\S]*?)^ *```$/gm);
   return [...blocks].flatMap(([, language, text = '']) => {
     const script = language === 'sql' ? text : (text.match(/(?<=^> ).*/gm) ?? []).join('\n');
     return [...splitScript(script)].map(({ sql }) => Buffer.from(sql).toString());
@@ -45,8 +45,7 @@ async function markBackedUpTime(connection: Connection): Promise<string> {
   assert.fail(`the binlog backup did not reach ${time}`);
 }
 
-const pages = ['README.md', ...readdirSync(join(root, 'docs')).map((name) => `docs/${name}`)];
-const examples = new Map(pages.filter((page) => page.endsWith('.md')).map((page) => [page, statementsOf(page)]));
+const examples = new Map(MANUAL_PAGES.map((page) => [page, statementsOf(page)]));
 
 describe('the SQL examples of the manual', () => {
   let directory: string;

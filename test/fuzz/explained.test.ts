@@ -95,8 +95,8 @@ describe('the excuses for known differences from MySQL', () => {
     assert.deepEqual(new Set(EXAMPLES.map(({ kind }) => kind)), new Set(EXCUSES.map(({ kind }) => kind)));
   });
 
-  it('are exactly those that docs/mysql-edge-cases.md lists', () => {
-    const page = readFileSync(join(import.meta.dirname, '..', '..', '..', 'docs', 'mysql-edge-cases.md'), 'utf8');
+  it('are exactly those that docs/sql/mysql-edge-cases.md lists', () => {
+    const page = readFileSync(join(import.meta.dirname, '..', '..', '..', 'docs/sql/mysql-edge-cases.md'), 'utf8');
     const section = page.split(/^## /m).find((text) => text.startsWith('Differences that the fuzzer')) ?? '';
     const listed = [...section.matchAll(/^\| `([a-z\d-]+)` \|/gm)].map(([, kind]) => kind);
     assert.deepEqual(

@@ -29,7 +29,7 @@ const TOOLS = {
   vitest: '3.2.4',
 };
 
-/** The packages of docs/orms.md. */
+/** The packages of docs/start/orms.md. */
 const ORMS = {
   '@mikro-orm/core': '6.6.17',
   '@mikro-orm/mysql': '6.6.17',

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { TOPIC_PAGES } from '../docs/pages.ts';
 import { brokenLinks } from './links.ts';
 
 const root = join(import.meta.dirname, '..', '..', '..');
@@ -22,12 +23,11 @@ test('the pages in the package link only to files and headings that it contains'
 });
 
 test('a link to a file outside the package is reported', () => {
-  assert.ok(brokenLinks(root, ['README.md']).includes('README.md: docs/mysql.md'));
+  assert.ok(brokenLinks(root, ['README.md']).includes('README.md: docs/sql/mysql.md'));
 });
 
 test('the index links to every other page of the manual', () => {
   const index = readFileSync(join(root, 'docs', 'README.md'), 'utf8');
-  const pages = readdirSync(join(root, 'docs')).filter((name) => name.endsWith('.md') && name !== 'README.md');
-  const missing = pages.filter((name) => !index.includes(`(${name})`));
+  const missing = TOPIC_PAGES.filter((page) => !index.includes(`(${page.slice('docs/'.length)})`));
   assert.deepEqual(missing, []);
 });

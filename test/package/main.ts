@@ -40,7 +40,7 @@ const STOP_LIMIT_MS = 10_000;
 const MAX_PACKAGE_BYTES = 3.5e6;
 const MAX_INSTALLED_BYTES = 30e6;
 const isFull = process.argv.includes('--full');
-const PAGES = ['README.md', 'docs/in-tests.md', 'docs/library.md', 'docs/http.md'];
+const PAGES = ['README.md', 'docs/start/in-tests.md', 'docs/start/library.md', 'docs/integrate/http.md'];
 
 /** Removes the parent npm's settings from the environment, so that child processes do not inherit them. */
 const environment: NodeJS.ProcessEnv = {
@@ -248,7 +248,7 @@ async function otherEnvironmentsRun(directory: string): Promise<void> {
   if (!isFull) return;
   await check('Vite, esbuild and Rolldown bundles in Chromium', () => runsInChromium(installed));
   await check('the ORMs of the examples', () => installOrms(directory, environment));
-  await examplesOfPageRun(directory, 'docs/orms.md');
+  await examplesOfPageRun(directory, 'docs/start/orms.md');
 }
 
 /** If the installation has failed, npx must not fetch and run another package of the same name. */

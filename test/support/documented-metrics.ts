@@ -1,4 +1,4 @@
-/** Compares what a running process exports with the table that docs/metrics.md is generated from. */
+/** Compares what a running process exports with the table that docs/reference/metrics.md is generated from. */
 
 import assert from 'node:assert/strict';
 import type { ServerCommand } from '../../cli/config.ts';

@@ -1,4 +1,4 @@
-/** The package version must change with each storage or protocol format. docs/upgrade.md records the current formats. */
+/** The package version must change with each storage or protocol format. docs/internals/formats.md records the current formats. */
 
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
@@ -78,16 +78,15 @@ const FORMATS = {
 const root = join(import.meta.dirname, '..', '..', '..');
 
 test('the documented table of storage formats names the current release and the formats that it writes', () => {
-  const page = readFileSync(join(root, 'docs', 'upgrade.md'), 'utf8');
-  const section = page.split(/^## /m).find((text) => text.startsWith('Format versions')) ?? '';
-  const lastColumn = [...section.matchAll(/^\| (.+?) \| (\S+) \|$/gm)].map(([, name, value]) => [name, value]);
+  const page = readFileSync(join(root, 'docs', 'internals', 'formats.md'), 'utf8');
+  const lastColumn = [...page.matchAll(/^\| (.+?) \| (\S+) \|$/gm)].map(([, name, value]) => [name, value]);
   assert.deepEqual(
     Object.fromEntries(lastColumn),
     {
       Format: version.replace(/\d+$/, 'x'),
       ...Object.fromEntries(Object.entries(FORMATS).map(([name, format]) => [name, String(format)])),
     },
-    'raise the version in package.json, and update the format table of docs/upgrade.md',
+    'raise the version in package.json, and update the format table of docs/internals/formats.md',
   );
 });
 

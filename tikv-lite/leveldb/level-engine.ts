@@ -59,7 +59,7 @@ const TRANSIENT_WRITE_BUFFERS = 4;
 const KEEP_TRANSIENT: FlushOptions = { keepsTransient: true };
 /**
  * How long small unsynced writes wait to be batched with others. They are already durable in the Raft log, but until
- * LevelDB has them too, their loss from that log cannot be detected (docs/integrity.md).
+ * LevelDB has them too, their loss from that log cannot be detected (docs/operate/integrity.md).
  */
 const LINGER_MS = 20;
 const LINGER_MAX_BYTES = 256 << 10;

@@ -1,4 +1,4 @@
-# The configuration file of all processes (docs/configuration.md). A change takes effect when they restart.
+# The configuration file of all processes (docs/reference/configuration.md). A change takes effect when they restart.
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -20,7 +20,7 @@ data:
     drain-s = 30
 
     [security]
-    # These files come from the secret shoal-tls (docs/kubernetes.md). They are reloaded when the secret changes.
+    # These files come from the secret shoal-tls (docs/operate/kubernetes.md). They are reloaded when the secret changes.
     ca-path = "/etc/shoal-tls/ca.pem"
     cert-path = "/etc/shoal-tls/node.pem"
     key-path = "/etc/shoal-tls/node-key.pem"

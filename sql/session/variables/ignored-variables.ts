@@ -1,7 +1,7 @@
 /**
  * The system variables that Shoal accepts but ignores. For those that affect security, durability, isolation or
  * results, setting a value that differs from Shoal's actual behavior raises a warning or an error. The others tune
- * parts of MySQL that Shoal does not have. docs/compatibility.md lists both kinds.
+ * parts of MySQL that Shoal does not have. docs/reference/compatibility.md lists both kinds.
  */
 
 import { type Datum, type SqlError, sqlErrors } from '../../../engine/index.ts';

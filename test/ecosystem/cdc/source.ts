@@ -15,7 +15,7 @@ import { startWithGtids } from './mysql-replica.ts';
 import { createEarlyTables, hasExtensions } from './workload.ts';
 
 const FOLLOWER = { user: 'follower', password: 'secret' } as const;
-/** The privileges of the account in docs/binlog.md. */
+/** The privileges of the account in docs/integrate/binlog.md. */
 const PRIVILEGES = 'SELECT, RELOAD, REPLICATION SLAVE, REPLICATION CLIENT';
 const LOG_FILE_BYTES = 1024 * 1024;
 /** They split while consumers read. */

@@ -36,7 +36,7 @@ type Family = keyof typeof FAMILIES;
 
 /**
  * Under PAD SPACE, a string that continues with a control character sorts before its own prefix. None ends with a space
- * and a character without weight, which Shoal's indexes treat differently from MySQL's (see docs/query-plans.md).
+ * and a character without weight, which Shoal's indexes treat differently from MySQL's (see docs/sql/query-plans.md).
  */
 export const CONTROL_STRINGS: readonly string[] = ["'a'", "'a\r'", "'a\n'", "'a\tx'", "'a \n'", "'\u001a'"];
 

@@ -1,4 +1,4 @@
-/** The steps of "Migrating" in docs/tikv.md: a server under write load moves to a cluster, and then follows it. */
+/** The steps of "Migrating" in docs/operate/tikv.md: a server under write load moves to a cluster, and then follows it. */
 
 import assert from 'node:assert/strict';
 import { MigrateProcess } from '../../support/migrate-process.ts';

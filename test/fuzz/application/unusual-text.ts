@@ -9,7 +9,7 @@ import type { Explain, Trial } from './trial.ts';
 
 /**
  * A family is drawn first, so that the many language collations do not crowd out the others. The patterns
- * leave out the collations that docs/mysql.md lists as different.
+ * leave out the collations that docs/sql/mysql.md lists as different.
  */
 const FAMILIES = [
   /^utf8mb4_unicode_ci$/,

@@ -82,7 +82,7 @@ test('the worst problem determines the cluster health, and is listed first', () 
 
 test('the manual lists every health condition, and alert rules use only those that PD exports', () => {
   const docs = join(import.meta.dirname, '..', '..', '..', '..', 'docs');
-  const page = readFileSync(join(docs, 'troubleshooting.md'), 'utf8');
+  const page = readFileSync(join(docs, 'operate', 'troubleshooting.md'), 'utf8');
   assert.deepEqual(
     [...page.matchAll(/^\| `([a-z-]+)`(\*?) \|/gm)].map(([, name, star]) => [name, star === '*']),
     CONDITION_NAMES.map((name) => [name, PD_CONDITIONS.includes(name)]),

@@ -57,7 +57,7 @@ export function appliesTo({ system }: Pick<Target, 'system'>, { scenario }: Scen
 }
 
 /**
- * On TiKV, a waiter becomes the victim if a cycle closes just while it renews its request (see docs/tikv.md). The rest of such
+ * On TiKV, a waiter becomes the victim if a cycle closes just while it renews its request (see docs/operate/tikv.md). The rest of such
  * a run has no expected results. More of them than this would mean that the wrong victim is the rule.
  */
 const MAX_OTHER_VICTIMS = 3;

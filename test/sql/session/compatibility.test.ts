@@ -54,7 +54,7 @@ test('each settable variable takes effect, warns that it does not, or is a harml
 });
 
 test('the manual lists the variables without effect, both those that warn and the harmless ones', () => {
-  const [reported = '', harmless = ''] = readFileSync(join(ROOT, 'docs', 'compatibility.md'), 'utf8').split(
+  const [reported = '', harmless = ''] = readFileSync(join(ROOT, 'docs/reference/compatibility.md'), 'utf8').split(
     '## Harmless tuning knobs',
   );
   assert.deepEqual(
