@@ -119,7 +119,10 @@ function jsonNumber(value: NonNullDatum, site: AssignmentSite): Decimal {
   const { name, type } = site.column;
   const target = type.class === 'int' ? 'INTEGER' : type.class === 'decimal' ? 'DECIMAL' : 'DOUBLE';
   throwOrWarn(site, sqlErrors.invalidJsonValueForCast(target, name, site.row));
-  return Decimal.zero;
+  if (typeof root !== 'string') return Decimal.zero;
+  // As in CAST, a string counts up to the first character that does not belong to the number.
+  const prefix = type.class === 'int' ? (/^\s*[+-]?\d+/.exec(root)?.[0] ?? '') : root;
+  return parseDecimalPrefix(prefix).value ?? Decimal.zero;
 }
 
 export function assignDecimal(from: FieldType, to: FieldType, isHexLiteral: boolean): Assignment {

@@ -9,7 +9,7 @@ import type { Decimal } from '../../types/decimal.ts';
 import { divideDecimals } from '../../types/decimal-division.ts';
 import { type FieldType, paddedScaleOf } from '../../types/field-type.ts';
 import { castTo } from '../cast/implicit-cast.ts';
-import { isRuntimeConstant } from '../cast/operand-cast.ts';
+import { isPlaceholder, isRuntimeConstant } from '../cast/operand-cast.ts';
 import type { BinaryScalar } from '../compiled-node.ts';
 import { hasComputedScale } from '../computed-scale.ts';
 import {
@@ -185,6 +185,9 @@ const integerDivide = immutableBinary('div', {
 
 /** Returns true for an unsigned constant whose negation may not fit a BIGINT. A parameter's value is not known yet. */
 function exceedsBigint(expression: Expression, options: ResolveOptions): boolean {
+  // A variable of a stored program overflows, like a column.
+  if (expression.kind === 'parameter')
+    return expression.type.unsigned && isPlaceholder(expression) && expression.isVariable !== true;
   if (expression.kind !== 'call' || !expression.type.unsigned || !isRuntimeConstant(expression)) return false;
   const value = options.evaluateNumber?.(expression);
   return value === undefined ? expression.name === '~' : typeof value === 'bigint' && value > INT64_MAX;

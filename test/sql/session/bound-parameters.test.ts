@@ -37,6 +37,11 @@ describe('bound parameters', () => {
     ]);
   });
 
+  it('an unsigned integer beyond the largest BIGINT can be negated', async () => {
+    const values = [Wire.LONGLONG.unsigned(2n ** 64n - 1n)];
+    assert.deepEqual(await rows('SELECT id + 0.0 + -? FROM task WHERE id = 1', values), [['-18446744073709551614.0']]);
+  });
+
   it('a date that is stored as text has a fraction only if its value has one', async () => {
     for (const text of ['2024-03-01 10:00:00', '2024-03-01 10:00:00.250000']) {
       await rows('UPDATE task SET note = ? WHERE id = 1', [new Date(`${text}Z`)]);
