@@ -5,6 +5,7 @@
 
 import { type Answer, decoded, type Server } from './answers.ts';
 import { declaredType, type Prediction } from './evidence.ts';
+import { asUtf16Member } from './excuses/conversions.ts';
 
 const COPIES = 'fuzz_copies';
 const SNAPSHOT = `${COPIES}.snapshot`;
@@ -47,6 +48,8 @@ function convertedValue(column: string, from: string, to: string, charset: strin
   const isMember = /^(ENUM|SET)/.test(from);
   const isToNumber = /^(\w*INT|DECIMAL|DOUBLE|FLOAT|YEAR|BIT)/.test(to);
   const isNumber = /^(\w*INT|DECIMAL|DOUBLE|FLOAT|YEAR)/.test(from);
+  if (/^(ENUM|SET)/.test(to) && charset === 'utf16' && (isNumber || isMember || /CHAR|TEXT|JSON/.test(from)))
+    return asUtf16Member(column, to);
   // MySQL reads the number of a member in the character set of the column.
   if (/^(ENUM|SET)/.test(to) && (isNumber || /CHAR|TEXT|JSON/.test(from))) return `CONVERT(${column} USING ${charset})`;
   // A fraction of a second without a date is out of range, like a negative number.
@@ -57,6 +60,8 @@ function convertedValue(column: string, from: string, to: string, charset: strin
   if (from.startsWith('DATETIME') && /^\w*INT/.test(to))
     return `CAST(LEAST(${column}, TIMESTAMP'9999-12-31 23:59:59') AS SIGNED)`;
   if (from.startsWith('TIME') && /^\w*INT/.test(to)) return `CAST(${column} AS SIGNED)`;
+  // MySQL stores the zero date for a JSON column that holds no date, but NULL for the result of a function.
+  if (from === 'JSON' && /^(DATE|TIMESTAMP)/.test(to)) return column;
   if (from === 'JSON') return /^TIME(\(|$)/.test(to) ? `JSON_UNQUOTE(${column})` : `JSON_EXTRACT(${column}, '$')`;
   if (to === 'JSON' && /^(\w*INT|DECIMAL|DOUBLE|FLOAT)/.test(from)) return `CONCAT(${column})`;
   // MySQL misreads numbers in utf16.

@@ -63,6 +63,14 @@ const EXAMPLES: Readonly<Record<string, Example>> = {
     theirs: answer('0'),
     explicit: { "SELECT flags < '9.5'": answer('0'), 'SELECT flags + 0 < 9.5': answer('1') },
   },
+  'double-in-between': {
+    sql: 'SELECT id BETWEEN ? AND ?',
+    bindings: [binding('10', { literal: '1e1', exactLiteral: '10' }), binding('18446744073709551614')],
+    operand: 'integer',
+    ours: answer('0'),
+    theirs: answer('1'),
+    explicit: { 'SELECT id BETWEEN 1e1 AND ?': answer('1'), 'SELECT (id >= 1e1 AND id <= ?)': answer('0') },
+  },
   'time-in-list': {
     sql: 'SELECT at IN (?, ?)',
     bindings: [binding('10:00:00'), binding('09:00:00')],

@@ -35,9 +35,20 @@ const EXPLICIT_FORMS: Readonly<Record<string, (execution: Execution) => Explicit
     operand === undefined && /^\d+\.\d+$/.test(bindings[0]?.text ?? '')
       ? { sql: sql.replace(/ [<=] \?(?= ORDER|$)/, ' + 0$&'), literalOf: ({ text }) => text }
       : undefined,
+  'double-in-between': ({ sql, operand, bindings }) =>
+    operand === 'integer' &&
+    sql.includes(' BETWEEN ') &&
+    bindings.some(({ exactLiteral }) => exactLiteral !== undefined)
+      ? { sql: withoutBetween(sql), literalOf: ({ literal }) => literal }
+      : undefined,
   'time-in-list': ({ sql, operand }) =>
     operand === 'time' ? { sql: withoutList(sql), literalOf: () => undefined } : undefined,
 };
+
+/** Writes BETWEEN as two comparisons, if its first operand is a column. */
+function withoutBetween(sql: string): string {
+  return sql.replace(/(\w+) BETWEEN \? AND \?/, '($1 >= ? AND $1 <= ?)');
+}
 
 /** Writes IN as a disjunction. */
 function withoutList(sql: string): string {

@@ -1,9 +1,11 @@
 /** Explicit forms of the implicit conversions between character sets, bytes and numbers. */
 
-import type { Subexpression } from '../evidence.ts';
+import { declaredType, type Subexpression } from '../evidence.ts';
 import type { AnalyzedStatement, Circumstances, Excuse } from './excuse.ts';
+import { withBaseTables } from './plans.ts';
 import {
   argumentsOf,
+  comparedOf,
   hasValue,
   is,
   isNumber,
@@ -44,7 +46,9 @@ function withUnitedCharsets({ template, roots, error = '', rewrite }: AnalyzedSt
     if (column.some(({ expression }) => is('binary')(expression))) return `CAST(${text} AS BINARY)`;
     return COLLATION_MIX.test(error) ? inUtf8mb4('utf8mb4_bin')(text) : text;
   });
-  return [rewrite(undefined, wrapped)];
+  const united = rewrite(undefined, wrapped);
+  // In a derived table, MySQL may give a date another character set.
+  return COLLATION_MIX.test(error) ? [united, withBaseTables(united)] : [united];
 }
 
 const MAX_BIGINT = 2n ** 63n - 1n;
@@ -56,6 +60,24 @@ function clampedTo(most: bigint, type: string): (text: string) => string {
 }
 
 const hasUtf16 = (tables: string): boolean => /COLLATE[ =]utf16_/.test(tables);
+
+/**
+ * Returns a string for a utf16 ENUM or SET of the given type. If a string is no member, MySQL reads it as a number,
+ * and overlooks one character after the digits. So such a string gets more characters.
+ */
+export function asUtf16Member(value: string, type: string): string {
+  const text = `CONVERT(${value} USING utf16)`;
+  const significant = type.startsWith('ENUM') ? `RTRIM(${text})` : text;
+  const isNoMember = `${text} NOT IN ${type.replace(/^\w+/, '')}`;
+  return `IF(${significant} REGEXP '^[0-9]*[^0-9]$' AND ${isNoMember}, CONCAT(${text}, '..'), ${text})`;
+}
+
+/** Returns the column in which an INSERT or UPDATE stores the operand that follows `before`. */
+function targetAfter(before: string): string | undefined {
+  const assigned = /(\S+) = \(*$/.exec(before)?.[1];
+  const [, columns = '', values = ''] = /^[^(]+\((.*?)\) VALUES (.*)$/s.exec(before) ?? [];
+  return assigned ?? columns.split(', ')[(values.split('), (').at(-1) ?? '').split(', ').length - 1];
+}
 
 /** Returns the condition that the bytes are a string of the character set. */
 function isValidIn(charset: string, bytes: string): string {
@@ -95,7 +117,7 @@ export const CONVERSION_EXCUSES: readonly Excuse[] = [
     'utf16-bytes',
     (one, { tables }) => hasUtf16(tables) && one.operands.some(isText),
     (one) =>
-      /^(JSON_|LOCATE\()| AS JSON|MEMBER OF/.test(one.shape)
+      /^(JSON_|LOCATE\()| AS JSON|MEMBER OF/.test(one.shape) || comparedOf(one).some(is('json'))
         ? wrapOperands(one, is('string'), inUtf8mb4('utf8mb4_general_ci'))
         : wrapOperands(
             one,
@@ -109,9 +131,14 @@ export const CONVERSION_EXCUSES: readonly Excuse[] = [
       if (!hasUtf16(tables)) return [];
       // MySQL reads a member's number, and the spaces that it cuts, as utf16 before it has converted them to that.
       const convert = (charsetOf: (value: Subexpression) => string): string =>
-        template.replace(/\{(\d+)\}/g, (text, at: string) => {
+        template.replace(/\{(\d+)\}/g, (text, at: string, offset: number) => {
           const { clause, expression } = roots[Number(at)]!;
-          return clause === 'values' && isText(expression) ? `CONVERT(${text} USING ${charsetOf(expression)})` : text;
+          if (clause !== 'values' || !isText(expression)) return text;
+          const target = targetAfter(template.slice(0, offset));
+          const type = (target && declaredType(tables, target)) ?? '';
+          return /^(ENUM|SET)/.test(type)
+            ? asUtf16Member(text, type)
+            : `CONVERT(${text} USING ${charsetOf(expression)})`;
         });
       return [hasValue(/^\d+$/), hasValue(/^\d+$| $/)].map((isMisread) =>
         rewrite(

@@ -5,7 +5,7 @@
 
 import { isAscii, isUtf8 } from 'node:buffer';
 import { decoded } from '../answers.ts';
-import { type Subexpression, withDescendants } from '../evidence.ts';
+import { declaredType, type Subexpression, withDescendants } from '../evidence.ts';
 import type { Case } from './excuse.ts';
 import { DATA_ERRORS } from './plans.ts';
 import {
@@ -216,6 +216,24 @@ export const MESSAGE_RULES: readonly MessageRule[] = [
         (one) => raises(one.theirs, message) && !one.operands.some(({ theirs }) => raises(theirs, message)),
       );
       return raising.length > 0 ? raising.every(isAvoidable) : isTrueConversion(message, found);
+    },
+  },
+  {
+    kind: 'exponent-as-time',
+    covers: (message, side, { tables, sql, roots = [], rowsBefore = [] }) => {
+      const [, quoted, column = ''] =
+        /^(?:1264 Out of range value|1292 Incorrect time value: '(.*)') for column '(.+)' at row \d+$/.exec(message) ??
+        [];
+      const isAltered = new RegExp(`^ALTER .* ${column} TIME\\b`).test(sql);
+      const stored = isAltered
+        ? rowsBefore.flat()
+        : roots.flatMap(({ clause, expression }) => (clause === 'values' ? valuesOf(expression) : []));
+      return (
+        side === 'ours' &&
+        column !== '' &&
+        (isAltered || /^TIME\b/.test(declaredType(tables, column) ?? '')) &&
+        stored.some((value) => /^ *-?[\d:.]+e[+-]?\d/i.test(value ?? '') && (quoted ?? value) === value)
+      );
     },
   },
   {

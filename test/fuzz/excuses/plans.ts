@@ -66,7 +66,7 @@ function withOpaqueConditions({ template, rewrite }: AnalyzedStatement): readonl
   return opaque(template) === template ? [] : [rewrite(undefined, opaque(template))];
 }
 
-const withBaseTables = (sql: string): string => sql.replace(/\(SELECT \* FROM (r\d)\)/g, '$1');
+export const withBaseTables = (sql: string): string => sql.replace(/\(SELECT \* FROM (r\d)\)/g, '$1');
 
 /** Returns forms in which MySQL needs no temporary table for a value, or has one that holds the whole value. */
 function withoutCopies({ template, roots, subexpressions, rewrite }: AnalyzedStatement): readonly string[] {

@@ -197,6 +197,17 @@ export const TEMPORAL_EXCUSES: readonly Excuse[] = [
     (one) => `IF({0} REGEXP '${WITH_OFFSET}' AND CAST({0} AS DATETIME) IS NULL, NULL, ${one.template})`,
   ),
   rewriting(
+    'year-zero-in-sum',
+    ({ shape, operands: [start] }) =>
+      /^(ADDTIME|SUBTIME|TIMESTAMP)\(\?, /.test(shape) && hasValue(/^000[01]-(?!00)/)(start),
+    (one) => {
+      const [name] = one.shape.split('(');
+      // The calendar repeats after 400 years.
+      const later = `${name}(({0}) + INTERVAL 400 YEAR, {1})`;
+      return `IFNULL(${one.template}, IF(${later} LIKE '0400-%', INSERT(${later}, 1, 4, '0000'), NULL))`;
+    },
+  ),
+  rewriting(
     'end-of-year-9999',
     (one) => isNumber(one) && one.operands.some(hasValue(/^9999-12-31 23:59:59\.[5-9]/)),
     (one) => wrapOperands(one, is('date'), (text) => `LEAST(${text}, TIMESTAMP'9999-12-31 23:59:59')`),
