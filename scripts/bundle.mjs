@@ -16,6 +16,7 @@ import { compactCharsetTables } from './bundle-charset-tables.mjs';
 import { bundleDashboard } from './bundle-dashboard.mjs';
 import { bundleFrameworks } from './bundle-frameworks.mjs';
 import { writeCredits } from './credits.mjs';
+import { spreadAsAssign } from './object-spread.mjs';
 
 const root = join(import.meta.dirname, '..');
 const target = join(root, 'dist', 'program');
@@ -153,6 +154,7 @@ export async function bundle() {
     external: EXTERNAL,
     plugins: [
       versionText,
+      spreadAsAssign,
       withoutUnusedPackages,
       withoutLogTransports,
       openTelemetryAsModules,
