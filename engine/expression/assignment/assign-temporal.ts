@@ -107,8 +107,13 @@ function fromText(text: string, site: AssignmentSite): Datum {
   let { value } = parsed;
   if (parsed.offsetSeconds !== undefined)
     value = fromUtcOffsetToZone(value, parsed.offsetSeconds, site.context.timeZone) ?? value;
-  if (parsed.truncated) reportTemporalProblem('truncated', text, site);
-  return fitDateTime(value, () => text, site);
+  // MySQL reports only the more serious problem of a string: a refused date, trailing characters, or a lost time of day.
+  if (parsed.truncated && !hasRefusedZero(value, site)) reportTemporalProblem('truncated', text, site);
+  return fitDateTime(value, () => text, site, !parsed.truncated);
+}
+
+function hasRefusedZero({ hasZeroPart, isZero }: DateTime, { context: { sqlMode }, column }: AssignmentSite): boolean {
+  return hasZeroPart && (isZero ? sqlMode.noZeroDate : sqlMode.noZeroInDate || column.type.name === 'timestamp');
 }
 
 /** Returns whether a rejected string is well formed but not a valid calendar date. */
@@ -143,7 +148,7 @@ export function currentLocalDate(context: EvaluationContext): DateTime {
 }
 
 /** Rounds to the column's fraction, checks sql_mode's rules and the range of TIMESTAMP. */
-function fitDateTime(value: DateTime, text: () => string, site: AssignmentSite): Datum {
+function fitDateTime(value: DateTime, text: () => string, site: AssignmentSite, notesLostTime = true): Datum {
   const to = site.column.type;
   const { context } = site;
   const { sqlMode } = context;
@@ -157,16 +162,12 @@ function fitDateTime(value: DateTime, text: () => string, site: AssignmentSite):
     return DateTime.zero;
   }
   const fitted = to.name === 'date' ? rounded.dateOnly() : rounded;
-  if (!dateFollowsRules(fitted, storableDateRules(context))) {
-    reportTemporalProblem('out of range', text(), site);
-    return DateTime.zero;
-  }
-  if (fitted.hasZeroPart && (fitted.isZero ? sqlMode.noZeroDate : sqlMode.noZeroInDate)) {
+  if (!dateFollowsRules(fitted, storableDateRules(context)) || hasRefusedZero(fitted, site)) {
     reportTemporalProblem('out of range', text(), site);
     return DateTime.zero;
   }
   if (to.name === 'timestamp') return fitTimestamp(fitted, text, site);
-  if (fitted.micros !== rounded.micros) addNote(site, temporalProblemError('truncated', text(), site));
+  if (notesLostTime && fitted.micros !== rounded.micros) addNote(site, temporalProblemError('truncated', text(), site));
   return fitted.firstOccurrence();
 }
 

@@ -3,7 +3,7 @@
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import { type DateTime, MICROS_PER_DAY, MICROS_PER_SECOND } from '../../types/date-time.ts';
 import { lenientDatesIn, parseDateTime } from '../../types/date-time-parse.ts';
-import { canonicalInt, type Datum, type Int } from '../../types/datum.ts';
+import { canonicalInt, type Datum, type Int, type NonNullDatum } from '../../types/datum.ts';
 import { Decimal } from '../../types/decimal.ts';
 import type { FieldType } from '../../types/field-type.ts';
 import { clampTime, timeText } from '../../types/time-value.ts';
@@ -16,7 +16,7 @@ import {
   withCurrentDate,
 } from '../cast/implicit-cast.ts';
 import { dateTextOfJson } from '../cast/operand-cast.ts';
-import { isYearColumn, textToDateTime, textToTime } from '../cast/temporal-cast.ts';
+import { datetimeConverter, isYearColumn, textToDateTime, textToTime } from '../cast/temporal-cast.ts';
 import { vectorizeBinary } from '../compiled-node.ts';
 import { type FunctionDefinition, immutableBinary, type ResolveOptions } from '../definition.ts';
 import { reportDataError, reportTruncated } from '../diagnostics.ts';
@@ -77,8 +77,10 @@ function dateAddResultType(value: Expression, amount: Expression, unit: string, 
   return stringType(29, options.collationConnection);
 }
 
-/** Converts an operand of DATE_ADD that has no temporal type to a string of `type`. */
-function castDateOperandToString(value: Expression, type: FieldType): Expression {
+/** Converts an operand of DATE_ADD that has no temporal type to a string of `type`. A number stays as it is. */
+function castDateOperand(value: Expression, type: FieldType): Expression {
+  // The number 128 is January 28, 2000, and its text is another date.
+  if (isNumeric(value.type.class) && !isYearColumn(value.type)) return value;
   if (value.type.class === 'json') return dateTextOfJson(value, type);
   const date = isYearColumn(value.type) ? castNode(value, datetimeType(0)) : withCurrentDate(value);
   return castTo(date, 'text', type.collation);
@@ -97,7 +99,7 @@ function defineDateAdd(name: string, sign: 1 | -1): FunctionDefinition {
       const type = withNullable(dateAddResultType(value, amount, unit, options), true);
       const operand =
         type.class === 'string'
-          ? castDateOperandToString(value, type)
+          ? castDateOperand(value, type)
           : castTo(value, type.class as 'datetime' | 'time', options.collationConnection);
       const unitConstant = textConstant(unit, options.collationConnection);
       return callOf(name, [operand, castIntervalAmount(amount, unit, options), unitConstant], type);
@@ -140,18 +142,30 @@ function dateAddEvaluator(
         reportDataError(context, sqlErrors.datetimeFunctionOverflow('time'));
         return null;
       };
-    default:
+    default: {
+      const { type } = call.args[0]!;
+      const parse = isNumeric(type.class)
+        ? datetimeConverter(type, datetimeType(6))
+        : (context: EvaluationContext, text: NonNullDatum) => textToDateTime(context, text as string);
       return (context, value, amount) => {
         const interval = intervalOf(amount);
-        const parsed = interval === undefined ? null : textToDateTime(context, value as string);
-        if (interval === undefined || parsed === null) return null;
-        const sum = add(context, parsed, interval);
+        if (interval === undefined || value === null) return null;
+        const parsed = parse(context, value) as DateTime | null;
+        const sum = parsed && add(context, parsed, interval);
         if (sum === null) return null;
-        const isDate =
-          isDateUnit(unit) && parseDateTime(value as string, lenientDatesIn(context.sqlMode))?.hasTime === false;
-        return isDate ? sum.toDateString() : dateTimeText(sum);
+        return isDateUnit(unit) && isDateOnly(context, value) ? sum.toDateString() : dateTimeText(sum);
       };
+    }
   }
+}
+
+/** The smallest number that has a time of day, which is 2000-01-01 00:00:00. */
+const FIRST_NUMBER_WITH_TIME = 101_000_000;
+
+/** Returns true if a string or number that is a valid date has no time of day. */
+function isDateOnly({ sqlMode }: EvaluationContext, value: NonNullDatum): boolean {
+  if (typeof value === 'string') return parseDateTime(value, lenientDatesIn(sqlMode))?.hasTime === false;
+  return (value instanceof Decimal ? value.toNumber() : Number(value)) < FIRST_NUMBER_WITH_TIME;
 }
 
 /** Returns null if the sum is out of range, with a warning, or if the date has zero parts. */

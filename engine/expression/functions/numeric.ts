@@ -87,9 +87,12 @@ function defineCeilOrFloor(
   };
 }
 
+/** The finite powers of ten. The operator `**` misses the nearest double for many of them. */
+const POWERS_OF_TEN = Float64Array.from({ length: 309 }, (_, exponent) => Number(`1e${exponent}`));
+
 /** Rounds a double to `digits` decimal places. Like rint(), it rounds the scaled value half to even. */
 export function roundDouble(value: number, digits: number, truncate: boolean): number {
-  const power = 10 ** Math.abs(digits);
+  const power = POWERS_OF_TEN[Math.abs(digits)] ?? Number.POSITIVE_INFINITY;
   if (digits >= 0) {
     const scaled = value * power;
     if (!Number.isFinite(power) || !Number.isFinite(scaled)) return value;
@@ -144,8 +147,9 @@ function compileRounding(call: CallExpression, args: readonly CompiledNode[], tr
   const traits = { type: call.type, pure: true };
   const operate = roundingOf(call, truncate);
   if (args.length === 1) return vectorizeUnary(traits, args[0]!, (_context, x: Datum) => operate(x, 0));
+  const most = call.type.class === 'real' ? POWERS_OF_TEN.length : 100;
   return vectorizeBinary(traits, args[0]!, args[1]!, (_context, x: Datum, digits: Int) => {
-    const limited = digits > 100 ? 100 : digits < -100 ? -100 : Number(digits);
+    const limited = digits > most ? most : digits < -most ? -most : Number(digits);
     return operate(x, limited);
   });
 }

@@ -454,11 +454,10 @@ function soundexCode(letter: string): string {
   return SOUNDEX_CODES[letter.charCodeAt(0) - 65] ?? '0';
 }
 
-function soundexOf(text: string): string {
-  // Everything beyond ASCII counts as a letter, and has no code.
-  const letters = Array.from(
-    text.replace(/[a-z]/g, (letter) => letter.toUpperCase()).replace(/[^A-Z\xc0-\uffff]/g, ''),
-  );
+function soundexOf(text: string, { collation }: FieldType): string {
+  // Everything beyond ASCII counts as a letter, and has no code. A binary string has only the letters of ASCII.
+  const others = collation === binaryCollation ? /[^A-Z]/g : /[^A-Z\xc0-\uffff]/g;
+  const letters = Array.from(text.replace(/[a-z]/g, (letter) => letter.toUpperCase()).replace(others, ''));
   const [first] = letters;
   if (first === undefined) return '';
   let result = first;
@@ -478,7 +477,7 @@ const soundex = scalar({
   traits: IMMUTABLE,
   args: ['text'],
   result: ({ originals, collation }) => stringType(Math.max(4, textLength(originals[0]!.type)), collation),
-  evaluate: (_context, text) => soundexOf(text),
+  bind: (call) => (_context, text) => soundexOf(text, call.args[0]!.type),
 });
 
 /** `a SOUNDS LIKE b`. */
@@ -487,7 +486,10 @@ const soundsLike = scalar({
   traits: IMMUTABLE,
   args: ['text', 'text'],
   result: booleanType(),
-  evaluate: (_context, left, right) => (soundexOf(left) === soundexOf(right) ? 1 : 0),
+  bind:
+    ({ args }) =>
+    (_context, left, right) =>
+      soundexOf(left, args[0]!.type) === soundexOf(right, args[1]!.type) ? 1 : 0,
 });
 
 /** Returns the weights of a string of `length` characters. Under PAD SPACE, the padding spaces have weights too. */
