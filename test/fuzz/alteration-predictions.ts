@@ -4,7 +4,7 @@
  */
 
 import { type Answer, decoded, type Server } from './answers.ts';
-import { declaredType, type Prediction } from './evidence.ts';
+import { type Answers, declaredType, type Prediction } from './evidence.ts';
 import { asUtf16Member } from './excuses/conversions.ts';
 
 const COPIES = 'fuzz_copies';
@@ -18,6 +18,25 @@ export async function readTable(server: Server, name: string): Promise<Answer> {
   const definition = await server.run(`SHOW CREATE TABLE ${name}`);
   const rows = await server.run(`SELECT * FROM ${name} ORDER BY id`);
   return { ...rows, rows: [[definition.rows[0]?.[1] ?? null], ...rows.rows] };
+}
+
+export function readInUtc(server: Server, name: string): Promise<Answer> {
+  return server.run(`SELECT /*+ SET_VAR(time_zone = '+00:00') */ * FROM ${name} ORDER BY id`);
+}
+
+/**
+ * Judges rows in UTC whose local times are equal. Shoal keeps an instant that the row had `before`, and reads any other
+ * local time as its first occurrence. When MySQL copies a table, it may move an instant within a repeated hour.
+ */
+export function hasPredictedInstants(before: Answer, { ours, theirs }: Answers): boolean {
+  return ours.rows.every((row, i) =>
+    row.every((own, column) => {
+      const [old = [], other = null] = [before.rows[i], theirs.rows[i]?.[column]];
+      return (
+        own === other || old.includes(own) || (own !== null && other !== null && own < other && !old.includes(other))
+      );
+    }),
+  );
 }
 
 export function definitionIn({ rows }: Answer): string {

@@ -3,11 +3,20 @@
  * warnings. A statement whose results differ fails unless an excuse predicts each difference. It is then shrunk.
  */
 
-import { alter, columnNamesOf, definitionIn, readTable, takeSnapshot } from './alteration-predictions.ts';
+import {
+  alter,
+  columnNamesOf,
+  definitionIn,
+  hasPredictedInstants,
+  readInUtc,
+  readTable,
+  takeSnapshot,
+} from './alteration-predictions.ts';
 import { Alterations } from './alterations.ts';
 import {
   type Answer,
   type Difference,
+  differences,
   isInternalError,
   type Server,
   type Servers,
@@ -177,11 +186,18 @@ export class Differ {
     for (let i = 0; i < ALTERATIONS_PER_TABLE && !isOver(); i++) {
       const sql = alterations.next(columnNamesOf(before.theirs));
       await takeSnapshot(mysql, name);
+      const instantsBefore = await readInUtc(this.#servers.ours, name);
       const answers = await this.#onBoth((server) => alter(server, sql, name));
       const inquiry = await judgeAlteration(mysql, sql, before, answers);
       this.#count(this.#findingOf(sql, inquiry, [definitionIn(before.theirs).replace(/\s+/g, ' ')]), answers);
       before = answers;
       if (JSON.stringify(answers.ours.rows) !== JSON.stringify(answers.theirs.rows)) return;
+      // Equal local times may be different instants.
+      const instants = await this.#onBoth((server) => readInUtc(server, name));
+      const [difference] = differences(instants.ours, { ...instants.ours, rows: instants.theirs.rows }, true);
+      if (difference === undefined) continue;
+      const excuse = hasPredictedInstants(instantsBefore, instants) ? 'repeated-hour' : undefined;
+      return this.#count(this.#finding(`${sql}, read in UTC`, { difference, excuse }), instants);
     }
   }
 

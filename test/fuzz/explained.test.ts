@@ -5,7 +5,8 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { Shoal } from '../../embedded/index.ts';
-import { type Difference, openServer, type Server } from './answers.ts';
+import { hasPredictedInstants } from './alteration-predictions.ts';
+import { type Answer, type Difference, openServer, type Server } from './answers.ts';
 import { PARAMETER_EXCUSES } from './application/parameter-excuses.ts';
 import { PREFIX_EXCUSE } from './application/unusual-text.ts';
 import { evaluateSubexpressions } from './evidence.ts';
@@ -93,6 +94,20 @@ describe('the excuses for known differences from MySQL', () => {
 
   it('each have an example', () => {
     assert.deepEqual(new Set(EXAMPLES.map(({ kind }) => kind)), new Set(EXCUSES.map(({ kind }) => kind)));
+  });
+
+  it('accept another instant after ALTER TABLE only if Shoal has kept the old one, or chosen the first', () => {
+    const at = (time: string): Answer => ({
+      columns: [],
+      types: [],
+      warnings: [],
+      rows: [['1', `2025-10-26 ${time}`]],
+    });
+    const [first, second, local] = [at('00:30:00'), at('01:30:00'), at('02:30:00')];
+    assert.equal(hasPredictedInstants(second, { ours: second, theirs: first }), true);
+    assert.equal(hasPredictedInstants(second, { ours: first, theirs: second }), false);
+    assert.equal(hasPredictedInstants(local, { ours: first, theirs: second }), true);
+    assert.equal(hasPredictedInstants(local, { ours: second, theirs: first }), false);
   });
 
   it('are exactly those that docs/sql/mysql-edge-cases.md lists', () => {

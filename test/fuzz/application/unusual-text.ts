@@ -57,7 +57,9 @@ export async function runUnusualText(trial: Trial): Promise<void> {
       await trial.query(hinted, scan, key.includes('s(2)') ? isAsInMySqlIndex : undefined);
     }
   }
-  await trial.change(`DELETE FROM t WHERE s LIKE '%${unusual()}%'`, READ);
+  // Through an index, MySQL misses the strings that start with a control character.
+  const rest = `FROM t WHERE s LIKE '%${unusual()}%'`;
+  await trial.change(`DELETE /*+ NO_INDEX(t k) */ ${rest}`, READ, () => trial.servers.ours.ask(`DELETE ${rest}`));
 }
 
 /** `#` stands for an index hint. */

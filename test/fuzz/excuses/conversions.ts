@@ -69,7 +69,7 @@ export function asUtf16Member(value: string, type: string): string {
   const text = `CONVERT(${value} USING utf16)`;
   const significant = type.startsWith('ENUM') ? `RTRIM(${text})` : text;
   const isNoMember = `${text} NOT IN ${type.replace(/^\w+/, '')}`;
-  return `IF(${significant} REGEXP '^[0-9]*[^0-9]$' AND ${isNoMember}, CONCAT(${text}, '..'), ${text})`;
+  return `IF(${significant} REGEXP '^[ +-]*[0-9]*[^0-9]$' AND ${isNoMember}, CONCAT(${text}, '..'), ${text})`;
 }
 
 /** Returns the column in which an INSERT or UPDATE stores the operand that follows `before`. */
