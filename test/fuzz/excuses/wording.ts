@@ -21,7 +21,7 @@ export function messagesOf({ error, warnings }: Answer): readonly string[] {
 }
 
 export function isNumeric(text: string): boolean {
-  return /^ *[+-]?(\d+\.?\d*|\.\d+)(e[+-]?\d+)? *$/i.test(text);
+  return /^ *[+-]?(\d+(\.\d*)?|\.\d+)(e[+-]?\d+)? *$/i.test(text);
 }
 
 /** What a message says of a value that could not be converted. */
