@@ -26,7 +26,7 @@ const ORDERS = `
   CREATE TABLE orders (id INT PRIMARY KEY, customer_id INT, total INT); INSERT INTO orders VALUES (1, 1, 30);`;
 
 export const FIXTURES: Readonly<Record<string, Fixture>> = {
-  'README.md': { setup: 'DROP DATABASE shop', cleanup: 'RESET REPLICA ALL' },
+  'README.md': { setup: 'DROP DATABASE shop' },
   'docs/integrate/arrow.md': {
     setup: 'SET GLOBAL local_infile = ON',
     preconditions: { 'IMPORT INTO': 'DELETE FROM item', 'LOAD DATA': 'DELETE FROM item' },

@@ -110,10 +110,9 @@ describe('the excuses for known differences from MySQL', () => {
     assert.equal(hasPredictedInstants(local, { ours: second, theirs: first }), false);
   });
 
-  it('are exactly those that docs/sql/mysql-edge-cases.md lists', () => {
-    const page = readFileSync(join(import.meta.dirname, '..', '..', '..', 'docs/sql/mysql-edge-cases.md'), 'utf8');
-    const section = page.split(/^## /m).find((text) => text.startsWith('Differences that the fuzzer')) ?? '';
-    const listed = [...section.matchAll(/^\| `([a-z\d-]+)` \|/gm)].map(([, kind]) => kind);
+  it('are exactly those that differences.md lists', () => {
+    const page = readFileSync(join(import.meta.dirname, '..', '..', '..', 'test/fuzz/differences.md'), 'utf8');
+    const listed = [...page.matchAll(/^\| `([a-z\d-]+)` \|/gm)].map(([, kind]) => kind);
     assert.deepEqual(
       listed.toSorted(),
       [...EXCUSES.map(({ kind }) => kind), ...PARAMETER_EXCUSES, PREFIX_EXCUSE].toSorted(),

@@ -1,6 +1,6 @@
 /**
  * Decides whether a difference between Shoal and MySQL 8.0 is a known one. Every excuse predicts Shoal's side of it, and
- * has a row in `docs/sql/mysql-edge-cases.md`. An internal error is never excused.
+ * has a row in `test/fuzz/differences.md`. An internal error is never excused.
  */
 
 import { type Answer, type Difference, differences, isInternalError } from './answers.ts';

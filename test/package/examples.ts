@@ -29,7 +29,7 @@ const TOOLS = {
   vitest: '3.2.4',
 };
 
-/** The packages of docs/start/orms.md. */
+/** The large packages of docs/start/orms.md, which only the full run installs. */
 const ORMS = {
   '@mikro-orm/core': '6.6.17',
   '@mikro-orm/mysql': '6.6.17',
@@ -43,6 +43,10 @@ const ORMS = {
 export interface Example {
   readonly name: string;
   readonly text: string;
+}
+
+export function needsOrms({ name, text }: Example): boolean {
+  return name.endsWith('.prisma') || Object.keys(ORMS).some((orm) => text.includes(`from '${orm}'`));
 }
 
 /** Blocks of a page that are files: JavaScript, and whatever names itself in its first line. */

@@ -28,7 +28,7 @@ import {
   servesMariadbDriver,
 } from './environments.ts';
 import { exampleApplicationRuns } from './example-application.ts';
-import { checkTypes, exampleRun, examplesOf, installOrms, installTools, writeExamples } from './examples.ts';
+import { type Example, needsOrms, checkTypes, exampleRun, examplesOf, installOrms, installTools, writeExamples } from './examples.ts';
 import { brokenLinks } from './links.ts';
 import { nextApplicationRuns } from './next-application.ts';
 import { reactHookRenders } from './react-hook.ts';
@@ -40,7 +40,8 @@ const STOP_LIMIT_MS = 10_000;
 const MAX_PACKAGE_BYTES = 3.5e6;
 const MAX_INSTALLED_BYTES = 30e6;
 const isFull = process.argv.includes('--full');
-const PAGES = ['README.md', 'docs/start/in-tests.md', 'docs/start/library.md', 'docs/integrate/http.md'];
+const ORM_PAGE = 'docs/start/orms.md';
+const PAGES = ['README.md', 'docs/start/in-tests.md', ORM_PAGE, 'docs/start/library.md', 'docs/integrate/http.md'];
 
 /** Removes the parent npm's settings from the environment, so that child processes do not inherit them. */
 const environment: NodeJS.ProcessEnv = {
@@ -223,8 +224,8 @@ async function runsInMemoryAlone(directory: string): Promise<void> {
   if (stdout !== 'ok\n') throw new Error(stdout);
 }
 
-async function examplesOfPageRun(directory: string, page: string): Promise<void> {
-  const examples = await examplesOf(join(repository, page));
+async function examplesOfPageRun(directory: string, page: string, selects: (example: Example) => boolean): Promise<void> {
+  const examples = (await examplesOf(join(repository, page))).filter(selects);
   await writeExamples(directory, examples);
   for (const example of examples) {
     const action = exampleRun(directory, example, environment);
@@ -234,7 +235,7 @@ async function examplesOfPageRun(directory: string, page: string): Promise<void>
 
 async function examplesRun(directory: string): Promise<void> {
   await check('the tools of the examples', () => installTools(directory, environment));
-  for (const page of PAGES) await examplesOfPageRun(directory, page);
+  for (const page of PAGES) await examplesOfPageRun(directory, page, (example) => !needsOrms(example));
   await check('types for import and require', () => checkTypes(directory, environment));
 }
 
@@ -248,7 +249,7 @@ async function otherEnvironmentsRun(directory: string): Promise<void> {
   if (!isFull) return;
   await check('Vite, esbuild and Rolldown bundles in Chromium', () => runsInChromium(installed));
   await check('the ORMs of the examples', () => installOrms(directory, environment));
-  await examplesOfPageRun(directory, 'docs/start/orms.md');
+  await examplesOfPageRun(directory, ORM_PAGE, needsOrms);
 }
 
 /** If the installation has failed, npx must not fetch and run another package of the same name. */

@@ -38,7 +38,7 @@ const IGNORED: readonly IgnoredVariables[] = [
   },
   {
     names: ['ssl_ca', 'ssl_capath', 'ssl_cert', 'ssl_cipher', 'ssl_crl', 'ssl_crlpath', 'ssl_key', 'tls_ciphersuites'],
-    instead: 'the certificate and the ciphers are those that the server started with',
+    instead: 'the certificate is read from the data directory, and the ciphers are fixed',
   },
   {
     names: [

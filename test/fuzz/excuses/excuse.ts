@@ -29,7 +29,7 @@ export interface AnalyzedStatement extends Analysis, Circumstances {
 }
 
 export interface Excuse {
-  /** The name under which `docs/sql/mysql-edge-cases.md` lists it. */
+  /** The name under which `test/fuzz/differences.md` lists it. */
   readonly kind: string;
   /** Returns true if Shoal's side of the difference is what follows from MySQL's side and the evidence. */
   readonly holds?: (found: Case) => boolean;
