@@ -41,6 +41,8 @@ export const FIXTURES: Readonly<Record<string, Fixture>> = {
   'docs/start/import.md': {
     setup: "SELECT * FROM item INTO OUTFILE '/data/items.parquet' FORMAT PARQUET; DELETE FROM item",
   },
+  'docs/start/install.md': { cleanup: "ALTER USER root@localhost IDENTIFIED BY ''" },
+  'docs/integrate/debezium.md': { cleanup: "SET GLOBAL binlog_slots = ''" },
   'docs/start/in-tests.md': { setup: 'DROP TABLE item' },
   'docs/integrate/migration.md': {
     setup: "CHANGE REPLICATION SOURCE TO SOURCE_HOST = '127.0.0.1' FOR CHANNEL 'shoal'",

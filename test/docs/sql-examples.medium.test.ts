@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { createReadStream } from 'node:fs';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { type Connection, createConnection, type RowDataPacket } from 'mysql2/promise';
 import { parse, splitScript } from '../../parser/index.ts';
@@ -19,7 +19,8 @@ const PAST_TIME = /'2026-03-01 [\d:]+'|NOW\(\) - INTERVAL \d+ \w+/g;
 function statementsOf(page: string): readonly string[] {
   const blocks = read(page).matchAll(/^ *```(\w*)\n([\s\S]*?)^ *```$/gm);
   return [...blocks].flatMap(([, language, text = '']) => {
-    const script = language === 'sql' ? text : (text.match(/(?<=^> ).*/gm) ?? []).join('\n');
+    const typed = language === 'sql' ? text : (text.match(/(?<=^> ).*/gm) ?? []).join('\n');
+    const script = typed.replace(/^SOURCE (.*);$/gm, (_, name) => read(join(dirname(page), name)));
     return [...splitScript(script)].map(({ sql }) => Buffer.from(sql).toString());
   });
 }

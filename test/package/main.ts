@@ -28,10 +28,20 @@ import {
   servesMariadbDriver,
 } from './environments.ts';
 import { exampleApplicationRuns } from './example-application.ts';
-import { type Example, needsOrms, checkTypes, exampleRun, examplesOf, installOrms, installTools, writeExamples } from './examples.ts';
+import {
+  checkTypes,
+  type Example,
+  exampleRun,
+  examplesOf,
+  installOrms,
+  installTools,
+  needsOrms,
+  writeExamples,
+} from './examples.ts';
 import { brokenLinks } from './links.ts';
 import { nextApplicationRuns } from './next-application.ts';
 import { reactHookRenders } from './react-hook.ts';
+import { runsInBunAndDeno } from './runtimes.ts';
 
 const run = promisify(execFile);
 const repository = join(import.meta.dirname, '..', '..', '..');
@@ -224,7 +234,11 @@ async function runsInMemoryAlone(directory: string): Promise<void> {
   if (stdout !== 'ok\n') throw new Error(stdout);
 }
 
-async function examplesOfPageRun(directory: string, page: string, selects: (example: Example) => boolean): Promise<void> {
+async function examplesOfPageRun(
+  directory: string,
+  page: string,
+  selects: (example: Example) => boolean,
+): Promise<void> {
   const examples = (await examplesOf(join(repository, page))).filter(selects);
   await writeExamples(directory, examples);
   for (const example of examples) {
@@ -248,6 +262,7 @@ async function otherEnvironmentsRun(directory: string): Promise<void> {
   await check('the browser build', () => bundlesForBrowsers(installed));
   if (!isFull) return;
   await check('Vite, esbuild and Rolldown bundles in Chromium', () => runsInChromium(installed));
+  await check('Bun and Deno', () => runsInBunAndDeno(installed));
   await check('the ORMs of the examples', () => installOrms(directory, environment));
   await examplesOfPageRun(directory, ORM_PAGE, needsOrms);
 }
