@@ -36,7 +36,7 @@ export const FIXTURES: Readonly<Record<string, Fixture>> = {
     preconditions: { 'RESTORE TABLE shop.orders FROM': 'DROP TABLE orders' },
     cleanup: 'DROP DATABASE IF EXISTS shop_old',
   },
-  'docs/integrate/binlog.md': { setup: 'DROP ROLE IF EXISTS reader' },
+  'docs/integrate/binlog.md': { cleanup: 'DROP USER reader' },
   'docs/reference/compatibility.md': { cleanup: 'SET PERSIST shoal_strict_compatibility = OFF' },
   'docs/start/import.md': {
     setup: "SELECT * FROM item INTO OUTFILE '/data/items.parquet' FORMAT PARQUET; DELETE FROM item",
