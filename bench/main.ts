@@ -30,6 +30,8 @@ import { runMigrate } from './migrate/main.ts';
 import { runNeighbours } from './neighbours/main.ts';
 import { runOltp } from './oltp/main.ts';
 import { runSteady } from './oltp/steady.ts';
+import { runOrm } from './orm/main.ts';
+import { everydayRequests, unseenRequests } from './orm/requests.ts';
 import { runRaft } from './raft/main.ts';
 import { runReplicaBench } from './replica/main.ts';
 import { runReplication } from './replication/main.ts';
@@ -37,6 +39,7 @@ import { runRpc } from './rpc/main.ts';
 import { runSchemaChanges } from './schema-changes/main.ts';
 import { runStatements } from './statements/main.ts';
 import { runTenants } from './tenants/main.ts';
+import { runTestSuite } from './test-suite/main.ts';
 import { runTikv } from './tikv/main.ts';
 import { runTimestampsBench } from './timestamps/main.ts';
 import { runCh } from './tpcc/ch.ts';
@@ -71,6 +74,7 @@ const benchmarks: Readonly<Record<string, (argv: readonly string[]) => Promise<n
   migrate: runMigrate,
   neighbours: runNeighbours,
   oltp: runOltp,
+  orm: (argv) => runOrm(everydayRequests, argv),
   raft: runRaft,
   replica: runReplicaBench,
   replication: runReplication,
@@ -82,11 +86,13 @@ const benchmarks: Readonly<Record<string, (argv: readonly string[]) => Promise<n
   'slow-reads': runSlowReads,
   steady: runSteady,
   tenants: runTenants,
+  'test-suite': runTestSuite,
   tikv: runTikv,
   timestamps: runTimestampsBench,
   tpcc: runTpcc,
   tpcds: (argv) => runAnalytics(tpcds, argv),
   tpch: runTpch,
+  unseen: (argv) => runOrm(unseenRequests, argv),
   vectors: runVectors,
 };
 
