@@ -7,6 +7,7 @@ export { ByteWriter } from './codec/byte-writer.ts';
 export {
   bufferOver,
   copyBytes,
+  copyRange,
   maxUtf8Bytes,
   partOf,
   readBinary,

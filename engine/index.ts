@@ -32,6 +32,7 @@ export {
   truncateToPrefix,
   withEntryPartition,
 } from './encoding/index-codec.ts';
+export { handlesOfEntries } from './encoding/index-entries.ts';
 export { BinaryJsonCursor, decodeJson, encodeJson, LARGE_JSON_BYTES, LargeJson } from './encoding/json-binary.ts';
 export { encodeMysqlJson } from './encoding/json-mysql-binary.ts';
 export { decodeMysqlJson } from './encoding/json-mysql-reader.ts';
@@ -65,15 +66,20 @@ export {
 export { indexAppender, type RowAppender, recordAppender } from './encoding/row-appender.ts';
 export {
   appendIntHandles,
+  type BorrowedRows,
+  type ByteSpan,
   handleLayoutOf,
   isStoredInHandle,
+  keyOfRow,
   type PackedRows,
   packedRowsBytes,
   RowDecoder,
   storedColumnIds,
+  type UndecodedRows,
 } from './encoding/row-decoder.ts';
 export { RowEncoder } from './encoding/row-encoder.ts';
 export { HEADER_BYTES as ROW_HEADER_BYTES, LARGE_FLAG as LARGE_ROW } from './encoding/row-format.ts';
+export { StoredBatch, type StoredLayout } from './encoding/stored-batch.ts';
 export {
   decodeIntHandle,
   enclosingIndexRange,
@@ -367,6 +373,7 @@ export {
   gatherRows,
   gatherValues,
   nullRow,
+  nullVector,
   plainVector,
   RowStore,
   rowAt,

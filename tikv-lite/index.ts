@@ -1,6 +1,6 @@
 /** The public API of `tikv-lite`. */
 
-export { CachedEngine } from './cache/cached-engine.ts';
+export { CachedEngine, MAX_FILL_PAIRS } from './cache/cached-engine.ts';
 export { TransactionalBulkWrite } from './client/bulk-write.ts';
 export { ChangeNotices, LOST_NOTICE_MS, noticeTriggeredTask } from './client/change-notices.ts';
 export { ClusterStorage, openClusterStorage } from './client/cluster-storage.ts';

@@ -47,6 +47,16 @@ export function copyBytes(source: DataView, from: number, target: DataView, to: 
   for (; at < length; at++) target.setUint8(to + at, source.getUint8(from + at));
 }
 
+/** Up to this length, a loop over bytes is faster than creating a view for a native call. */
+const MAX_BYTE_LOOP_BYTES = 48;
+
+/** Copies the bytes from `start` to `end` to the offset `to`. */
+export function copyRange(source: Uint8Array, start: number, end: number, target: Uint8Array, to: number): void {
+  if (end - start > MAX_BYTE_LOOP_BYTES)
+    target.set(new Uint8Array(source.buffer, source.byteOffset + start, end - start), to);
+  else for (let from = start, at = to; from < end; from++, at++) target[at] = source[from]!;
+}
+
 export function readUtf8(bytes: Uint8Array, start: number, end: number): string {
   return utf8Slice.call(bytes, start, end);
 }

@@ -1,14 +1,15 @@
-/** Decodes many rows from one buffer (`PackedRows`) into column vectors, without allocating an object for each row. */
+/** Decodes many rows that the storage returns together (`UndecodedRows`) into column vectors, without allocating an object for each row. */
 
-import { type Key, partOf, readBinary } from '../../base/index.ts';
+import { partOf } from '../../base/index.ts';
 import type { ColumnInfo, IndexInfo, TableInfo } from '../schema/schema.ts';
 import type { Datum } from '../types/datum.ts';
 import type { TimeZone } from '../types/time-zone.ts';
+import { fixedWidthEntryAppender } from './index-entries.ts';
 import { indexAppender } from './row-appender.ts';
-import { appendIntHandles, type PackedRows, RowDecoder } from './row-decoder.ts';
+import { appendIntHandles, keyOfRow, RowDecoder, type UndecodedRows, valueBufferOf } from './row-decoder.ts';
 
 /** Appends all rows to `vectors`, one array per wanted column. */
-export type PackedRowsToColumns = (vectors: readonly Datum[][], rows: PackedRows, zone: TimeZone) => void;
+export type PackedRowsToColumns = (vectors: readonly Datum[][], rows: UndecodedRows, zone: TimeZone) => void;
 
 /** Decodes records, or entries of an index that holds all wanted columns. `offsets` are table columns; −1 is the hidden row id. */
 export function packedAppender(
@@ -17,7 +18,8 @@ export function packedAppender(
   offsets: readonly number[],
 ): PackedRowsToColumns {
   if (offsets.length === 0) return () => undefined;
-  if (index !== undefined) return packedIndexAppender(table, index, offsets);
+  if (index !== undefined)
+    return fixedWidthEntryAppender(table, index, offsets) ?? packedIndexAppender(table, index, offsets);
   const columns = offsets.filter((offset) => offset >= 0).map((offset) => table.columns[offset] as ColumnInfo);
   const decoder = new RowDecoder(table, columns);
   const rowIdAt = offsets.indexOf(-1);
@@ -34,10 +36,11 @@ export function packedAppender(
 
 function packedIndexAppender(table: TableInfo, index: IndexInfo, offsets: readonly number[]): PackedRowsToColumns {
   const append = indexAppender(table, index, offsets);
-  return (vectors, { bytes, places, count }, zone) => {
-    for (let at = 0; at < 4 * count; at += 4) {
-      const key = readBinary(bytes, places[at]!, places[at + 1]!) as Key;
-      append(vectors, key, partOf(bytes, places[at + 2]!, places[at + 3]!), zone);
+  return (vectors, rows, zone) => {
+    const { places, count } = rows;
+    for (let row = 0; row < count; row++) {
+      const value = partOf(valueBufferOf(rows, row), places[4 * row + 2]!, places[4 * row + 3]!);
+      append(vectors, keyOfRow(rows, row), value, zone);
     }
   };
 }

@@ -6,7 +6,7 @@
  * was added after the row was written.
  */
 
-import { AssertionError, assert, type Key, readUtf8, viewOf } from '../../base/index.ts';
+import { AssertionError, assert, type Key, readBinary, readUtf8 } from '../../base/index.ts';
 import type { ColumnInfo, TableInfo } from '../schema/schema.ts';
 import { DateTime } from '../types/date-time.ts';
 import { canonicalInt, type Datum } from '../types/datum.ts';
@@ -77,8 +77,41 @@ export interface PackedRows {
   release?(): void;
 }
 
+/** Keys and values that lie in several buffers of the storage. They are valid until the next access to the storage. */
+export interface BorrowedRows {
+  /** Two for each row: the buffer of its key, and that of its value. */
+  readonly buffers: Buffer[];
+  /** As in `PackedRows`. */
+  readonly places: number[];
+  readonly count: number;
+}
+
+export type UndecodedRows = PackedRows | BorrowedRows;
+
+export function keyBufferOf(rows: UndecodedRows, row: number): Buffer {
+  return 'buffers' in rows ? rows.buffers[2 * row]! : rows.bytes;
+}
+
+export function valueBufferOf(rows: UndecodedRows, row: number): Buffer {
+  return 'buffers' in rows ? rows.buffers[2 * row + 1]! : rows.bytes;
+}
+
+export function keyOfRow(rows: UndecodedRows, row: number): Key {
+  return readBinary(keyBufferOf(rows, row), rows.places[4 * row]!, rows.places[4 * row + 1]!) as Key;
+}
+
+/** The position of a value in the buffer of its row. */
+export interface ByteSpan {
+  start: number;
+  end: number;
+}
+
 /** Returns the total size of the keys and values, which may be in any order in the buffer. */
-export function packedRowsBytes({ count, places }: Pick<PackedRows, 'count' | 'places'>, from = 0, to = count): number {
+export function packedRowsBytes(
+  { count, places }: Pick<UndecodedRows, 'count' | 'places'>,
+  from = 0,
+  to = count,
+): number {
   let bytes = 0;
   for (let at = 4 * from; at < 4 * to; at += 2) bytes += places[at + 1]! - places[at]!;
   return bytes;
@@ -98,6 +131,7 @@ export class RowDecoder {
   readonly #leadingIntHandleParts: number;
   /** The slot of each column in the previous row, which is usually its slot in the next one too. */
   readonly #lastSlotByColumn: number[];
+  #openHandle: readonly Datum[] | undefined;
 
   /** Decodes `columns` of `table`, in that order. */
   constructor(table: TableInfo, columns: readonly ColumnInfo[]) {
@@ -152,7 +186,11 @@ export class RowDecoder {
   }
 
   /** Appends the wanted columns of many rows to `vectors`, one column after the other. */
-  appendAll(vectors: readonly Datum[][], rows: PackedRows, zone: TimeZone): void {
+  appendAll(vectors: readonly Datum[][], rows: UndecodedRows, zone: TimeZone): void {
+    if ('buffers' in rows) {
+      this.#appendScattered(vectors, rows, zone);
+      return;
+    }
     let handles: readonly (readonly Datum[])[] | undefined;
     for (let i = 0; i < vectors.length; i++) {
       const vector = vectors[i] as Datum[];
@@ -166,6 +204,55 @@ export class RowDecoder {
         for (const values of handles) vector.push(values[part] as Datum);
       }
     }
+  }
+
+  /** Rows that are far apart in memory are decoded one after the other, so that each is fetched only once. */
+  #appendScattered(vectors: readonly Datum[][], { buffers, places, count }: BorrowedRows, zone: TimeZone): void {
+    for (let row = 0; row < count; row++) {
+      sharedRowView.open(buffers[2 * row + 1]!, places[4 * row + 2]!);
+      const handle = this.#readHandleAt(buffers[2 * row]!, places[4 * row]!, places[4 * row + 1]!, zone);
+      for (let i = 0; i < vectors.length; i++) vectors[i]!.push(this.#decodeColumn(sharedRowView, i, handle, zone));
+    }
+  }
+
+  /** The result is valid until the next call. */
+  #readHandleAt(bytes: Buffer, keyStart: number, keyEnd: number, zone: TimeZone): readonly Datum[] | undefined {
+    if (!this.#hasColumnsInHandle) return undefined;
+    if (!this.#isIntHandle) return this.#readHandle(readBinary(bytes, keyStart + HANDLE_START, keyEnd), zone);
+    sharedIntHandle[0] = readIntHandle(bytes, keyStart + HANDLE_START, this.#handleTypes[0]!.unsigned);
+    return sharedIntHandle;
+  }
+
+  /** Selects the row that `columnValue` and `locateString` read. No other row may be decoded in between. */
+  openRow({ bytes, places }: PackedRows, row: number, zone: TimeZone): void {
+    sharedRowView.open(bytes, places[4 * row + 2]!);
+    this.#openHandle = this.#readHandleAt(bytes, places[4 * row]!, places[4 * row + 1]!, zone);
+  }
+
+  /** Returns a column of the open row. */
+  columnValue(i: number, zone: TimeZone): Datum {
+    return this.#decodeColumn(sharedRowView, i, this.#openHandle, zone);
+  }
+
+  /** Finds the bytes of a string in the open row, which are UTF-8 for text. Returns false if it has no such bytes. */
+  locateString(i: number, span: ByteSpan): boolean {
+    const layout = this.#layouts[i]!;
+    if ((layout !== LAYOUT_TEXT && layout !== LAYOUT_BYTES) || this.#handlePartByColumn[i]! >= 0) return false;
+    const slot = this.#slotOf(sharedRowView, i);
+    if (slot < 0) return false;
+    span.start = sharedRowView.startOf(slot);
+    span.end = sharedRowView.endOf(slot);
+    return true;
+  }
+
+  /** Returns −1 if the column is NULL or not in the row. */
+  #slotOf(row: EncodedRowView, i: number): number {
+    const id = this.#columnIds[i]!;
+    const last = this.#lastSlotByColumn[i]!;
+    if (last < row.notNulls && row.idAt(last) === id) return last;
+    const slot = row.find(id, 0, row.notNulls);
+    if (slot >= 0) this.#lastSlotByColumn[i] = slot;
+    return slot;
   }
 
   #appendColumn(vector: Datum[], i: number, { bytes, places, count }: PackedRows, zone: TimeZone): void {
@@ -201,13 +288,9 @@ export class RowDecoder {
   #decodeColumn(row: EncodedRowView, i: number, handleValues: readonly Datum[] | undefined, zone: TimeZone): Datum {
     const part = this.#handlePartByColumn[i] as number;
     if (part >= 0) return (handleValues as readonly Datum[])[part] as Datum;
-    const id = this.#columnIds[i] as number;
-    let slot = this.#lastSlotByColumn[i] as number;
-    if (slot >= row.notNulls || row.idAt(slot) !== id) {
-      slot = row.find(id, 0, row.notNulls);
-      if (slot < 0) return row.find(id, row.notNulls, row.count) >= 0 ? null : this.#defaultValue(i, zone);
-      this.#lastSlotByColumn[i] = slot;
-    }
+    const slot = this.#slotOf(row, i);
+    if (slot < 0)
+      return row.find(this.#columnIds[i]!, row.notNulls, row.count) >= 0 ? null : this.#defaultValue(i, zone);
     return readValue(row.bytes, row.startOf(slot), row.endOf(slot), this.#layouts[i] as ValueLayout, zone);
   }
 
@@ -289,6 +372,7 @@ class EncodedRowView {
 }
 
 const sharedRowView = new EncodedRowView();
+const sharedIntHandle: Datum[] = [null];
 
 function viewEncodedRow(row: Uint8Array): EncodedRowView {
   sharedRowView.open(Buffer.isBuffer(row) ? row : Buffer.from(row.buffer, row.byteOffset, row.byteLength), 0);
@@ -353,22 +437,24 @@ function appendGenericValues(vector: Datum[], bytes: Buffer, count: number, layo
 }
 
 /** Appends the integer handles of record keys, or the integers at another fixed `offset` in the keys. */
-export function appendIntHandles(
-  vector: Datum[],
-  { bytes, places, count }: PackedRows,
-  unsigned = false,
-  offset = HANDLE_START,
-): void {
-  const view = viewOf(bytes);
-  for (let at = 0; at < 4 * count; at += 4) {
-    const start = (places[at] as number) + offset;
-    const high = view.getInt32(start) ^ SIGN_BIT;
-    const low = view.getInt32(start + 4);
-    const isSmall = high >= -0x1fffff && high < 0x200000;
-    if (high === 0 && low >= 0) vector.push(low);
-    else if (isSmall && !(unsigned && high < 0)) vector.push(high * TWO_32 + (low >>> 0));
-    else vector.push(decodeIntHandle(bytes.toString('latin1', start, start + 8), unsigned));
-  }
+export function appendIntHandles(vector: Datum[], rows: UndecodedRows, unsigned = false, offset = HANDLE_START): void {
+  const { places, count } = rows;
+  for (let row = 0; row < count; row++)
+    vector.push(readIntHandle(keyBufferOf(rows, row), places[4 * row]! + offset, unsigned));
+}
+
+/** Like `decodeIntHandle`, for bytes. */
+export function readIntHandle(bytes: Buffer, start: number, unsigned: boolean): number | bigint {
+  const high = readKeyWord(bytes, start) ^ SIGN_BIT;
+  const low = readKeyWord(bytes, start + 4);
+  if (high === 0 && low >= 0) return low;
+  if (high >= -0x1fffff && high < 0x200000 && !(unsigned && high < 0)) return high * TWO_32 + (low >>> 0);
+  return decodeIntHandle(readBinary(bytes, start, start + 8), unsigned);
+}
+
+/** Reads four bytes of a key as a signed integer. */
+export function readKeyWord(bytes: Buffer, at: number): number {
+  return (bytes[at]! << 24) | (bytes[at + 1]! << 16) | (bytes[at + 2]! << 8) | bytes[at + 3]!;
 }
 
 function readValue(bytes: Buffer, start: number, end: number, layout: ValueLayout, zone: TimeZone): Datum {

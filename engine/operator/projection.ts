@@ -49,6 +49,8 @@ export class Projection implements Operator {
     return chain(this.#input.next(), (batch) => {
       if (batch === null) return null;
       this.#context.checkInterrupted();
+      if (batch.project !== undefined && this.#expressions.every(({ plainColumn }) => plainColumn !== undefined))
+        return batch.project(this.#expressions.map(({ plainColumn }) => plainColumn!));
       if (!this.#mayProduceLongValues) return this.#project(batch, this.#expressions, this.#context);
       this.#nextRowIndex = 0;
       return this.#nextSlice(batch);

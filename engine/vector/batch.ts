@@ -18,4 +18,7 @@ export interface Vector {
 export interface Batch {
   readonly length: number;
   readonly columns: readonly Vector[];
+  /** A batch that decodes its columns on demand has these two, which keep the rows undecoded. */
+  slice?(start: number, end: number): Batch;
+  project?(columns: readonly number[]): Batch;
 }

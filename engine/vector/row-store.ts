@@ -108,6 +108,7 @@ export function batchOf(vectors: readonly Datum[][], types: readonly FieldType[]
 }
 
 export function sliceBatch(batch: Batch, start: number, end: number): Batch {
+  if (batch.slice !== undefined) return batch.slice(start, end);
   return {
     length: end - start,
     columns: batch.columns.map((column) => plainVector(column.type, column.values.slice(start, end))),

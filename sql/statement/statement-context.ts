@@ -137,6 +137,8 @@ export interface StatementContext {
   /** The wait state for the process list, in MySQL's wording, or undefined while the statement is working. */
   stage: string | undefined;
   /** Operators that read table rows count them here. */
+  /** The result's writer can send a `StoredBatch` without decoding it. */
+  readonly acceptsStoredRows?: boolean;
   rowsExamined: number;
   bytesExamined: number;
   readonly usage: UsageRecorder;

@@ -12,6 +12,8 @@ import {
   nextKey,
   type ValueOrPromise,
 } from '../../base/index.ts';
+import type { BorrowedPairs, BorrowedRanges } from '../kv/borrowed-pairs.ts';
+import type { KeySet } from '../kv/key-set.ts';
 import { rangeContains } from '../kv/key-tree.ts';
 import type {
   EngineMemory,
@@ -52,7 +54,7 @@ interface PendingCacheFill {
 }
 
 /** Larger pages do not fill the cache: such scans are as fast without it. */
-const MAX_FILL_PAIRS = 512;
+export const MAX_FILL_PAIRS = 512;
 /** A larger value is not cached, because it would be copied and would evict thousands of rows. */
 const MAX_FILL_BYTES = 4 << 20;
 /** Fewer pairs are faster to create one by one. */
@@ -201,15 +203,8 @@ export class CachedEngine implements KvEngine, KvCache {
   scan(range: KeyRange, limit: number, reverse: boolean): ValueOrPromise<readonly KvPair[]> {
     if (limit <= 0 || (range.end !== undefined && range.end <= range.start)) return [];
     if (!this.#isCacheable(range)) return this.#inner.scan(range, limit, reverse);
-    const cached = this.#cache.newCollector();
-    if (
-      reverse
-        ? this.#cache.collectRangeReverse(range, cached, limit)
-        : this.#cache.collectRange('', range, cached, limit)
-    ) {
-      this.#hits++;
-      return cached.toPairs();
-    }
+    const cached = this.#collectPage('', range, limit, reverse);
+    if (cached !== undefined) return cached.toPairs();
     this.#misses++;
     const answer = this.#inner.scan(range, limit, reverse);
     if (this.#shouldSkipCacheFill()) return answer;
@@ -233,38 +228,60 @@ export class CachedEngine implements KvEngine, KvCache {
     );
   }
 
-  scanCached(prefix: string, ranges: readonly KeyRange[], limit: number): readonly KvPair[] | undefined {
-    const known = this.#collectCachedRanges(prefix, ranges, limit);
-    if (known !== undefined) this.#hits += ranges.length;
-    return known?.toPairs();
+  #collectPage(prefix: string, range: KeyRange, limit: number, reverse: boolean): CollectedPairs | undefined {
+    const cache = this.#cache;
+    const cached = cache.newCollector();
+    if (
+      !(reverse
+        ? cache.collectRangeReverse(prefix, range, cached, limit)
+        : cache.collectRange(prefix, range, cached, limit))
+    )
+      return undefined;
+    this.#hits++;
+    return cached;
+  }
+
+  borrowPage(prefix: string, range: KeyRange, limit: number, reverse: boolean): BorrowedPairs | undefined {
+    if (!this.#isCachedColumnFamily(prefix) || (range.end !== undefined && range.end <= range.start)) return undefined;
+    return this.#collectPage(prefix, range, limit, reverse)?.toBorrowed();
+  }
+
+  borrowRanges(prefix: string, ranges: readonly KeyRange[], limit: number): BorrowedRanges | undefined {
+    const known = this.#cache.newCollector();
+    const whole = this.#collectWholeRanges(prefix, ranges, limit, known);
+    this.#hits += whole.ranges;
+    return whole.ranges === 0 ? undefined : { pairs: known.toBorrowed(whole.pairs), ranges: whole.ranges };
   }
 
   packCached(prefix: string, ranges: readonly KeyRange[], limit: number): PackedPairs | undefined {
-    const known = this.#collectCachedRanges(prefix, ranges, limit);
-    if (known === undefined || known.count < MIN_PAIRS_FOR_BATCHING || known.hasLong) return undefined;
+    const known = this.#cache.newCollector();
+    if (this.#collectWholeRanges(prefix, ranges, limit, known).ranges < ranges.length) return undefined;
+    if (known.count < MIN_PAIRS_FOR_BATCHING || known.hasLong) return undefined;
     this.#hits += ranges.length;
     return known.toPacked();
   }
 
-  #collectCachedRanges(prefix: string, ranges: readonly KeyRange[], limit: number): CollectedPairs | undefined {
-    if (!this.#isCachedColumnFamily(prefix)) return undefined;
-    const known = this.#cache.newCollector();
+  /** Returns how many ranges were collected to their end, and with how many pairs. `into` may have further pairs. */
+  #collectWholeRanges(
+    prefix: string,
+    ranges: readonly KeyRange[],
+    limit: number,
+    into: CollectedPairs,
+  ): { readonly ranges: number; readonly pairs: number } {
+    const whole = { ranges: 0, pairs: 0 };
+    if (!this.#isCachedColumnFamily(prefix)) return whole;
     for (const range of ranges) {
-      if (!this.#cache.collectRange(prefix, range, known, limit + 1) || known.count > limit) return undefined;
+      if (!this.#cache.collectRange(prefix, range, into, limit + 1) || into.count > limit) break;
+      whole.ranges++;
+      whole.pairs = into.count;
     }
-    return known;
+    return whole;
   }
 
-  getCached(prefix: string, keys: readonly Key[]): readonly KvPair[] | undefined {
-    if (!this.#isCachedColumnFamily(prefix)) return undefined;
-    const pairs: KvPair[] = [];
-    for (const key of keys) {
-      const value = this.#cache.lookup(key, prefix);
-      if (value === CACHE_MISS) return undefined;
-      if (value !== undefined) pairs.push({ key: (prefix + key) as Key, value });
-    }
-    this.#hits += keys.length;
-    return pairs;
+  borrowKeys(prefix: string, keys: KeySet, into: BorrowedPairs): boolean {
+    if (!this.#isCachedColumnFamily(prefix) || !this.#cache.lendKeys(prefix, keys, into)) return false;
+    this.#hits += keys.positions.length;
+    return true;
   }
 
   /**

@@ -1,6 +1,7 @@
 /** The flag bits of the entries in `RangeCache`, and a helper that collects the entries that a range read finds. */
 
-import type { Key, KvPair } from '../../base/index.ts';
+import { type Key, type KvPair, partOf } from '../../base/index.ts';
+import { BorrowedPairs } from '../kv/borrowed-pairs.ts';
 import { PackedPairs } from '../kv/packed-pairs.ts';
 import type { Page } from './page.ts';
 
@@ -25,6 +26,14 @@ export type OverflowValues = ReadonlyMap<Key, Uint8Array>;
 /** Returns a value that the caller may keep. */
 export function readValue(page: Page, slot: number, long: OverflowValues): Uint8Array {
   return (page.flags(slot) & ENTRY_STATE_MASK) === STATE_OVERFLOW_VALUE ? long.get(page.key(slot))! : page.value(slot);
+}
+
+/** Makes a pair of `into` refer to an entry that has a value. */
+export function lendEntry(page: Page, slot: number, long: OverflowValues, into: BorrowedPairs, pair: number): void {
+  page.lend(slot, into, pair);
+  if ((page.flags(slot) & ENTRY_STATE_MASK) !== STATE_OVERFLOW_VALUE) return;
+  const value = long.get(page.key(slot))!;
+  into.setValue(pair, partOf(value, 0, value.length), 0, value.length);
 }
 
 /** Adjacent entries of one page. */
@@ -73,6 +82,16 @@ export class CollectedPairs {
       for (let slot = from; slot < to; slot++)
         pairs.push({ key: page.key(slot), value: readValue(page, slot, this.#overflowValues) });
     }
+    return pairs;
+  }
+
+  /** Returns the first `count` entries without copying them. */
+  toBorrowed(count = this.count): BorrowedPairs {
+    const pairs = new BorrowedPairs(count);
+    let pair = 0;
+    for (const { page, from, to } of this.#entrySpans)
+      for (let slot = from; slot < to && pair < count; slot++)
+        lendEntry(page, slot, this.#overflowValues, pairs, pair++);
     return pairs;
   }
 

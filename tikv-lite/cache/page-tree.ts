@@ -50,6 +50,8 @@ export class PageTree {
    */
   page: Page;
   slot = 0;
+  /** The number of searches that left the page of the previous one, and asked the level above. */
+  descents = 0;
   readonly #pool: PagePool;
   readonly #watcher: PageWatcher | undefined;
   readonly #first: Page;
@@ -80,6 +82,21 @@ export class PageTree {
   }
 
   /**
+   * Like `seek`, for one of many keys that are read in order. Each level starts from its previous position, and asks the
+   * level above only if the key lies outside that page.
+   */
+  seekNext(probe: SearchKey): boolean {
+    let found = this.page.search(probe);
+    if (found < 0 && this.#parentLevel !== undefined && (~found === 0 || ~found === this.page.count)) {
+      this.descents++;
+      this.page = this.#parentLevel.#pageAtOrBefore(probe);
+      found = this.page.search(probe);
+    }
+    this.slot = found < 0 ? ~found : found;
+    return found >= 0;
+  }
+
+  /**
    * Uses hints because a written key is looked up three times: for its lock, for its commit, and when the commit is
    * applied.
    */
@@ -91,6 +108,7 @@ export class PageTree {
       const found = hinted.search(probe);
       if (keyBelongsToPage(hinted, found, probe)) return found;
     }
+    this.descents++;
     this.page = above.#pageAtOrBefore(probe);
     this.#pageLookupCache?.set(hash, this.page);
     return this.page.search(probe);

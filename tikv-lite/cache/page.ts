@@ -11,6 +11,7 @@
  */
 
 import { type Key, readBinary } from '../../base/index.ts';
+import type { BorrowedPairs } from '../kv/borrowed-pairs.ts';
 import { compareBytes, ENTRY_OFFSETS } from '../kv/entries.ts';
 import type { PackedPairs } from '../kv/packed-pairs.ts';
 import type { SortedBatch } from '../kv/sorted-batch.ts';
@@ -82,6 +83,7 @@ export class Page {
       return isBelow ? ~0 : ~this.count;
     }
     const head = abbreviatedKeyOf(probe.bytes, prefixLength);
+    if (this.count > 0 && head > words[this.#slotOffset(this.count - 1)]!) return ~this.count;
     // Not `partitionPoint`, because its callback would slow down every read of a key.
     let low = 0;
     let high = this.count;
@@ -141,6 +143,16 @@ export class Page {
   /** Returns a copy of the value. */
   value(slot: number): Buffer {
     return copyWordsToBuffer(this.#words, this.#valueOffset(slot), this.valueLength(slot));
+  }
+
+  /** Makes a pair of `into` refer to the entry's key and value in this page. */
+  lend(slot: number, into: BorrowedPairs, pair: number): void {
+    const record = this.#recordOffset(slot);
+    const lengths = this.#words[record]!;
+    const key = 4 * (record + HEADER_WORDS);
+    const value = key + 4 * wordsFor(lengths & LOW_16_BITS_MASK);
+    into.setKey(pair, this.#bytes, key, key + (lengths & LOW_16_BITS_MASK));
+    into.setValue(pair, this.#bytes, value, value + (lengths >> 16));
   }
 
   copyValue(slot: number, target: Int32Array, to: number): void {

@@ -5,10 +5,12 @@
  * entry. A point read hits if the key has an entry or the preceding entry is continuous. A range read hits if it
  * crosses no unknown gap. Removing an entry makes the gap around it unknown, so eviction never causes a wrong result.
  *
- * Entries are stored in off-heap pages, and readers get copies.
+ * Entries are stored in off-heap pages. Readers get copies, or borrow the entries until the cache changes.
  */
 
 import { type Key, type KeyRange, type KvPair, nextKey } from '../../base/index.ts';
+import type { BorrowedPairs } from '../kv/borrowed-pairs.ts';
+import type { KeySet } from '../kv/key-set.ts';
 import { ABOVE_ALL_KEYS, endOf } from '../kv/key-tree.ts';
 import type { WriteOperation } from '../kv/kv-engine.ts';
 import type { SortedBatch } from '../kv/sorted-batch.ts';
@@ -17,6 +19,7 @@ import {
   ENTRY_STATE_MASK,
   HIT_COUNT_MASK,
   HIT_COUNT_UNIT,
+  lendEntry,
   NO_KEYS_UNTIL_NEXT_FLAG,
   readValue,
   STATE_INLINE_VALUE,
@@ -83,6 +86,28 @@ export class RangeCache {
     return state === STATE_KEY_ABSENT ? undefined : readValue(page, slot, this.#overflowValues);
   }
 
+  /** The number of searches that did not find their key's place in the page of the previous one. */
+  get descents(): number {
+    return this.#tree.descents;
+  }
+
+  /** Like `lookup` for many keys. It sets the pairs of `into` at their positions, and returns false on a miss. */
+  lendKeys(family: string, { prefix, suffixes, positions }: KeySet, into: BorrowedPairs): boolean {
+    const tree = this.#tree;
+    const probe = this.#probe.set(prefix as Key, family);
+    const prefixLength = probe.length;
+    for (const position of positions) {
+      if (!tree.seekNext(probe.setSuffix(suffixes[position]!, prefixLength))) {
+        if (this.#isInKnownGap()) continue;
+        return false;
+      }
+      const state = recordHit(tree.page, tree.slot) & ENTRY_STATE_MASK;
+      if (state === STATE_RANGE_BOUNDARY) return false;
+      if (state !== STATE_KEY_ABSENT) lendEntry(tree.page, tree.slot, this.#overflowValues, into, position);
+    }
+    return true;
+  }
+
   /**
    * Yields the current value and then the cached earlier ones; null means that the key was absent. Must be consumed
    * before the next write.
@@ -141,10 +166,10 @@ export class RangeCache {
   }
 
   /** Like `collectRange`, in descending order. */
-  collectRangeReverse(range: KeyRange, into: CollectedPairs, limit: number): boolean {
-    this.#seek(endOf(range));
+  collectRangeReverse(prefix: string, range: KeyRange, into: CollectedPairs, limit: number): boolean {
+    this.#seek(endOf(range), prefix);
     let { slot } = this.#tree;
-    const start = this.#probe.set(range.start);
+    const start = this.#probe.set(range.start, prefix);
     for (
       let page: Page | undefined = this.#tree.page;
       page !== undefined;

@@ -48,8 +48,14 @@ export class SearchKey {
   /** The key is `prefix + key`. */
   set(key: Key, prefix = ''): this {
     const { bytes } = this;
-    let at = 0;
-    for (; at < prefix.length; at++) bytes[at] = prefix.charCodeAt(at);
+    for (let at = 0; at < prefix.length; at++) bytes[at] = prefix.charCodeAt(at);
+    return this.setSuffix(key, prefix.length);
+  }
+
+  /** Replaces all but the first `prefixLength` bytes. */
+  setSuffix(key: string, prefixLength: number): this {
+    const { bytes } = this;
+    let at = prefixLength;
     if (key === ABOVE_ALL_KEYS) {
       bytes.fill(0xff, at);
       at = MAX_COMPARED_KEY_BYTES;

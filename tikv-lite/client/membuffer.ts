@@ -247,6 +247,14 @@ export class Membuffer {
     return reverse ? descending(frozen, range) : ascending(frozen, range);
   }
 
+  /** Returns false only if no key of the range was written. */
+  mayTouch(range: KeyRange): boolean {
+    if (this.#packed !== undefined) return true;
+    this.#tree ??= this.#buildTree();
+    const key = this.#tree.getPairOrNextHigher(range.start)?.[0];
+    return key !== undefined && key < endOf(range);
+  }
+
   #dropPacked(): void {
     void this.#packed?.close().catch(reportIfBug);
     this.#packed = undefined;

@@ -21,6 +21,8 @@ import {
 import { type PackedRows, recordRange } from '../../engine/index.ts';
 import type { SourcePage } from '../coprocessor/compile-dag.ts';
 import type { CoprocessorReply, TikvDag } from '../coprocessor/request.ts';
+import { type BorrowedPage, BorrowedPairs, type BorrowedRanges } from '../kv/borrowed-pairs.ts';
+import { type KeySet, keySetOf, splitKeySet } from '../kv/key-set.ts';
 import { clipRange, isWithin, rangeContains } from '../kv/key-tree.ts';
 import type { LockInfo } from '../mvcc/lock.ts';
 import type { PackedScanPage } from '../mvcc/packed-page.ts';
@@ -30,6 +32,7 @@ import type { BackOff } from './back-off.ts';
 import { type ClientContext, newBackOff } from './client-context.ts';
 import { type DagPage, type RegionDagExecutor, RegionDagStream, splitRangesAtRegion } from './dag-stream.ts';
 import { backOffAfterError, backOffOrThrow, isRetryable, type RetryableError, regionFailure } from './failures.ts';
+import { MAX_BATCH_BYTES } from './key-list-scanner.ts';
 import { LocalDagStream } from './local-dag-stream.ts';
 import { PassedLocks } from './passed-locks.ts';
 import { PrefetchedReads } from './prefetched-reads.ts';
@@ -117,7 +120,7 @@ export class SnapshotReader implements Snapshot {
     if (keys.length > 1 && (this.#prefersBatches || !this.#areLocal(keys)))
       return this.#batchGetRemotely(keys, maxBytes);
     const found = new Map<Key, Uint8Array>();
-    const cached = keys.length > 1 ? this.#getCached(keys) : undefined;
+    const cached = keys.length > 1 ? this.borrowKeys('', keys)?.toPairs() : undefined;
     if (cached !== undefined) {
       for (const { key, value } of cached) found.set(key, value);
       return found;
@@ -205,20 +208,44 @@ export class SnapshotReader implements Snapshot {
       : new SnapshotScanner(this, range, options);
   }
 
-  scanCached(ranges: readonly KeyRange[], limit: number): readonly KvPair[] | undefined {
+  borrowRanges(ranges: readonly KeyRange[], limit: number): BorrowedRanges | undefined {
     const [first] = ranges;
-    if (first === undefined) return [];
-    return this.#tryFastPath(first.start, (region) =>
-      ranges.every((range) => isWithin(range, region.range))
-        ? region.shortcuts?.scanCached(ranges, this.#at, limit)
-        : undefined,
-    );
+    if (first === undefined) return undefined;
+    const found = this.#tryFastPath(first.start, ({ range: bounds, shortcuts }) => {
+      const outside = ranges.findIndex((range) => !isWithin(range, bounds));
+      if (outside === 0) return undefined;
+      return shortcuts?.borrowRanges(outside < 0 ? ranges : ranges.slice(0, outside), this.#at, limit);
+    });
+    return found !== undefined && found.pairs.valueBytes <= MAX_BATCH_BYTES ? found : undefined;
   }
 
-  #getCached(keys: readonly Key[]): readonly KvPair[] | undefined {
-    return this.#tryFastPath(keys[0]!, (region) =>
-      keys.every((key) => rangeContains(region.range, key)) ? region.shortcuts?.getCached(keys, this.#at) : undefined,
-    );
+  borrowKeys(prefix: string, suffixes: readonly string[]): BorrowedPairs | undefined {
+    if (this.#context.router.hasShortcuts !== true) return undefined;
+    const pairs = new BorrowedPairs(suffixes.length);
+    for (let rest: KeySet | undefined = keySetOf(prefix, suffixes); rest !== undefined; ) {
+      const keys: KeySet = rest;
+      const isRead = this.#tryFastPath(keys.range.start, ({ range: bounds, shortcuts }) => {
+        const parts = isWithin(keys.range, bounds) ? ([keys, undefined] as const) : splitKeySet(keys, bounds.end!);
+        rest = parts[1];
+        return shortcuts?.borrowKeys(parts[0], this.#at, pairs);
+      });
+      if (isRead !== true) return undefined;
+    }
+    pairs.dropAbsent();
+    return pairs;
+  }
+
+  /** Like `page`, if the page is cached in this process. */
+  borrowPage(range: KeyRange, limit: number, reverse: boolean): BorrowedPage | undefined {
+    const page = this.#tryFastPath(reverse ? keyNearEnd(range) : range.start, ({ range: bounds, shortcuts }) => {
+      const part = clipRange(range, bounds);
+      const found =
+        reverse && part.end !== range.end ? undefined : shortcuts?.borrowPage(part, this.#at, limit, reverse);
+      return (
+        found && { ...found, rest: withRemainingRange({ pairs: [], rest: found.rest }, range, part, reverse).rest }
+      );
+    });
+    return page !== undefined && page.pairs.valueBytes <= MAX_BATCH_BYTES ? page : undefined;
   }
 
   countRecords(table: TableId): RecordCount | undefined {
@@ -350,7 +377,9 @@ export class SnapshotReader implements Snapshot {
       if (shortcuts === undefined || !ranges.every((range) => isWithin(range, bounds))) return undefined;
       const mayPack = !dag.scan.reverse && dag.executors.every(({ kind }) => kind !== 'limit');
       const packed = mayPack ? shortcuts.packCached(ranges, this.#at, MAX_CACHED_DAG_PAIRS) : undefined;
-      return packed ?? shortcuts.scanCached(ranges, this.#at, MAX_CACHED_DAG_PAIRS);
+      if (packed !== undefined) return packed;
+      const found = shortcuts.borrowRanges(ranges, this.#at, MAX_CACHED_DAG_PAIRS);
+      return found?.ranges === ranges.length ? found.pairs.toPairs() : undefined;
     });
   }
 
@@ -541,6 +570,16 @@ class SnapshotScanner implements Scanner {
       if (pause !== undefined) return pause.then(() => this.next(maxPairs));
     }
     return [];
+  }
+
+  nextBorrowed(maxPairs: number): BorrowedPairs | undefined {
+    if (this.#remainingRange === undefined || this.#prefetchedPage !== undefined) return undefined;
+    const limit = this.#expectedPairs > 0 ? Math.min(maxPairs, this.#expectedPairs) : maxPairs;
+    const page = this.#snapshot.borrowPage(this.#remainingRange, limit, this.#reverse);
+    if (page === undefined) return undefined;
+    this.#remainingRange = page.rest;
+    this.#expectedPairs -= page.pairs.count;
+    return page.pairs.count === 0 ? undefined : page.pairs;
   }
 
   nextPacked(maxPairs: number): ValueOrPromise<PackedRows | undefined> {

@@ -27,6 +27,7 @@ import type { PdClient } from '../../pd/index.ts';
 import type { DagRequest } from '../coprocessor/dag.ts';
 import type { CoprocessorAbilities } from '../coprocessor/pushable.ts';
 import type { DagSettings } from '../coprocessor/request.ts';
+import type { BorrowedPairs, BorrowedRanges } from '../kv/borrowed-pairs.ts';
 import type { RangeLock, RangeLockMode } from '../mvcc/range-lock.ts';
 import type { ScanPage } from '../mvcc/read.ts';
 import type { StatementOrder } from '../mvcc/statement-order.ts';
@@ -304,8 +305,16 @@ export interface Reader {
    */
   batchGet(keys: readonly Key[], maxBytes?: number): ValueOrPromise<Map<Key, Uint8Array>>;
   scan(range: KeyRange, options: ScanOptions): Scanner;
-  /** Reads several small ranges in one step. Returns undefined if that is not possible within `limit` pairs; the caller then uses `scan`. */
-  scanCached?(ranges: readonly KeyRange[], limit: number): readonly KvPair[] | undefined;
+  /**
+   * Reads as many of the leading ranges as are cached and have at most `limit` keys together. If it is absent or returns
+   * undefined, the caller uses `scan`.
+   */
+  borrowRanges?(ranges: readonly KeyRange[], limit: number): BorrowedRanges | undefined;
+  /**
+   * Returns the pairs of the keys `prefix + suffix` that exist, in the order of `suffixes`, of which there is at least
+   * one. If it is absent or returns undefined, the caller uses `batchGet`.
+   */
+  borrowKeys?(prefix: string, suffixes: readonly string[]): BorrowedPairs | undefined;
   /** Returns the row count of a table without a scan. Absent or undefined if the store does not track the count. */
   countRecords?(table: TableId): RecordCount | undefined;
   /**
@@ -352,6 +361,8 @@ export interface Scanner {
    * uses `next`: at the end, near locks, for very few pairs, and for fewer than `PACKED_PAIRS` uncached pairs.
    */
   nextPacked?(maxPairs: number): ValueOrPromise<PackedRows | undefined>;
+  /** Like `next`, for cached pairs. If it is absent or returns undefined, as at the end, the caller uses `next`. */
+  nextBorrowed?(maxPairs: number): BorrowedPairs | undefined;
   close(): void;
 }
 

@@ -12,6 +12,7 @@ import {
   type TableId,
   type ValueOrPromise,
 } from '../../base/index.ts';
+import type { BorrowedPairs, BorrowedRanges } from '../kv/borrowed-pairs.ts';
 import type { RecordCount } from '../txn/region-service.ts';
 import type { Membuffer } from './membuffer.ts';
 import type { SnapshotReader } from './snapshot.ts';
@@ -52,13 +53,19 @@ export class UnionReader implements Reader {
   }
 
   scan(range: KeyRange, options: ScanOptions): Scanner {
-    if (this.buffer.size === 0) return this.snapshot.scan(range, options);
+    if (this.buffer.size === 0 || !this.buffer.mayTouch(range)) return this.snapshot.scan(range, options);
     const reverse = options.reverse === true;
     return overlayScanner(this.snapshot.scan(range, options), this.buffer.view(range, reverse), reverse);
   }
 
-  scanCached(ranges: readonly KeyRange[], limit: number): readonly KvPair[] | undefined {
-    return this.buffer.size === 0 ? this.snapshot.scanCached(ranges, limit) : undefined;
+  borrowRanges(ranges: readonly KeyRange[], limit: number): BorrowedRanges | undefined {
+    const touched = this.buffer.size === 0 ? -1 : ranges.findIndex((range) => this.buffer.mayTouch(range));
+    return this.snapshot.borrowRanges(touched < 0 ? ranges : ranges.slice(0, touched), limit);
+  }
+
+  borrowKeys(prefix: string, suffixes: readonly string[]): BorrowedPairs | undefined {
+    const isWritten = (suffix: string): boolean => this.buffer.get((prefix + suffix) as Key) !== undefined;
+    return this.buffer.size > 0 && suffixes.some(isWritten) ? undefined : this.snapshot.borrowKeys(prefix, suffixes);
   }
 
   countRecords(table: TableId): RecordCount | undefined {

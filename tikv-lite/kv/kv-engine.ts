@@ -12,6 +12,8 @@
  */
 
 import type { DiskError, Key, KeyRange, KvPair, ValueOrPromise } from '../../base/index.ts';
+import type { BorrowedPairs, BorrowedRanges } from './borrowed-pairs.ts';
+import type { KeySet } from './key-set.ts';
 import type { PackedPage, PackedPairs } from './packed-pairs.ts';
 import type { SortedBatch } from './sorted-batch.ts';
 import type { TombstoneRanges } from './tombstone-ranges.ts';
@@ -63,12 +65,20 @@ export interface KvCache {
   getPrefixed(prefix: string, key: Key): Uint8Array | undefined;
   /** Like `get`, for a read before a write. It does not cache the absence of a key, nor any key of a large batch. */
   peek(key: Key, isOneOfMany: boolean): Uint8Array | undefined;
-  /** Returns the pairs of several ranges below `prefix`, or undefined if they are not all cached or exceed `limit`. */
-  scanCached(prefix: string, ranges: readonly KeyRange[], limit: number): readonly KvPair[] | undefined;
-  /** Like `scanCached`, into one buffer. Also returns undefined if the pairs are too few or too long for that to pay. */
+  /**
+   * Returns the pairs of as many leading ranges below `prefix` as are cached and have at most `limit` pairs together, or
+   * undefined if that is none.
+   */
+  borrowRanges(prefix: string, ranges: readonly KeyRange[], limit: number): BorrowedRanges | undefined;
+  /** Like `scan` for a range below `prefix`. Returns undefined unless the result is cached. */
+  borrowPage(prefix: string, range: KeyRange, limit: number, reverse: boolean): BorrowedPairs | undefined;
+  /** Sets the pairs of `into` at the positions of the keys that exist. Returns false unless all keys are cached. */
+  borrowKeys(prefix: string, keys: KeySet, into: BorrowedPairs): boolean;
+  /**
+   * Copies the pairs of several ranges below `prefix` into one buffer. Returns undefined if they are not all cached, exceed
+   * `limit`, or are too few or too long for that to pay.
+   */
   packCached(prefix: string, ranges: readonly KeyRange[], limit: number): PackedPairs | undefined;
-  /** Returns the pairs of the keys that exist, in the order of `keys`, or undefined if they are not all cached. */
-  getCached(prefix: string, keys: readonly Key[]): readonly KvPair[] | undefined;
   /**
    * Returns the current value and the earlier ones that are still cached, newest first. Null means that the key did not exist.
    * The result must be consumed before the next write.

@@ -153,34 +153,6 @@ function remainingUserRange({ start, end }: KeyRange, range: KeyRange, reverse: 
   return end?.startsWith(DATA_FAMILY) === true ? { start: range.start, end: plainUserKey(end) } : range;
 }
 
-/** Reads several small ranges from the cache. Returns undefined if they have to be scanned individually. */
-export function scanCached(
-  kv: KvReader,
-  ranges: readonly KeyRange[],
-  at: ReadTs,
-  limit: number,
-): readonly KvPair[] | undefined {
-  const records = kv.cache?.scanCached(DATA_FAMILY, ranges, limit);
-  return records && newestPairs(kv, records, at);
-}
-
-/** Like `scanCached`, for single keys. */
-export function getCached(kv: KvReader, keys: readonly Key[], at: ReadTs): readonly KvPair[] | undefined {
-  const records = kv.cache?.getCached(DATA_FAMILY, keys);
-  return records && newestPairs(kv, records, at);
-}
-
-/** Returns undefined if a key's newest version is too new and the older one is not cached. */
-function newestPairs(kv: KvReader, records: readonly KvPair[], at: ReadTs): readonly KvPair[] | undefined {
-  const pairs: KvPair[] = [];
-  for (const record of records) {
-    const pair = pairVisibleAt(kv, record, at);
-    if (pair === undefined) return undefined;
-    if (pair !== null) pairs.push(pair);
-  }
-  return pairs;
-}
-
 function toScanPage(
   kv: KvReader,
   records: readonly KvPair[],

@@ -21,9 +21,12 @@ import {
   yieldNow,
 } from '../../base/index.ts';
 import type { CoprocessorRegion } from '../coprocessor/endpoint.ts';
+import type { BorrowedPage, BorrowedPairs, BorrowedRanges } from '../kv/borrowed-pairs.ts';
+import { type KeySet, someKey } from '../kv/key-set.ts';
 import type { BoundedRange } from '../kv/key-tree.ts';
 import type { KvReader } from '../kv/kv-engine.ts';
 import type { PackedPairs } from '../kv/packed-pairs.ts';
+import { borrowKeys, borrowPage, borrowRanges } from '../mvcc/borrowed-reads.ts';
 import { readFlushed } from '../mvcc/commands/flush.ts';
 import { readPageThroughLocks, readsThrough } from '../mvcc/committed-locks.ts';
 import { lockKey } from '../mvcc/keys.ts';
@@ -34,7 +37,6 @@ import {
   type BatchRead,
   type BypassedLocks,
   blocksRead,
-  getCached,
   LockedRead,
   type PointRead,
   type ReadTs,
@@ -42,7 +44,6 @@ import {
   readPage,
   readValue,
   type ScanPage,
-  scanCached,
 } from '../mvcc/read.ts';
 import type { RegionKv } from '../raftstore/region-kv.ts';
 import { ASSUMED_PENDING_VALUE_BYTES, MAX_BATCH_BYTES, toBatchReadResult } from './batch-read.ts';
@@ -117,9 +118,18 @@ export class LeaderReads implements CoprocessorRegion {
     return this.#recordPageRead(range, this.#scanAmongLocks(range, at, limit, reverse, bypass));
   }
 
-  scanCached(ranges: readonly KeyRange[], at: ReadTs, limit: number): readonly KvPair[] | undefined {
+  borrowRanges(ranges: readonly KeyRange[], at: ReadTs, limit: number): BorrowedRanges | undefined {
     const reader = this.#readUnlessLocked(ranges, at);
-    return reader && this.#recordPairsRead(scanCached(reader, ranges, at, limit));
+    const found = reader && borrowRanges(reader, ranges, at, limit);
+    if (found !== undefined) this.#kv.noteRead?.(ranges[0]!.start, found.pairs.count, found.pairs.valueBytes);
+    return found;
+  }
+
+  borrowPage(range: KeyRange, at: ReadTs, limit: number, reverse: boolean): BorrowedPage | undefined {
+    const reader = this.#readUnlessLocked([range], at);
+    const page = reader && borrowPage(reader, range, at, limit, reverse);
+    if (page !== undefined) this.#kv.noteRead?.(range.start, page.pairs.count, page.pairs.valueBytes);
+    return page;
   }
 
   packCached(ranges: readonly KeyRange[], at: ReadTs, limit: number): PackedPairs | undefined {
@@ -136,12 +146,16 @@ export class LeaderReads implements CoprocessorRegion {
     return this.#locks.hasWritten && ranges.some((range) => this.#locks.mayBlock(range, at.ts)) ? undefined : reader;
   }
 
-  getCached(keys: readonly Key[], at: ReadTs): readonly KvPair[] | undefined {
+  borrowKeys(keys: KeySet, at: ReadTs, into: BorrowedPairs): boolean {
     this.#maxTs.advance(at.ts);
-    checkKeys(this.#kv, keys);
+    checkRange(this.#kv, keys.range);
     const reader = this.#getReader();
-    if (this.#locks.hasWritten && keys.some((key) => this.#locks.mayBlockKey(key, at.ts))) return undefined;
-    return this.#recordPairsRead(getCached(reader, keys, at));
+    if (this.#locks.hasWritten && someKey(keys, (key) => this.#locks.mayBlockKey(key, at.ts))) return false;
+    if (!borrowKeys(reader, keys, at, into)) return false;
+    let bytes = 0;
+    for (const pair of keys.positions) bytes += into.valueLength(pair);
+    this.#kv.noteRead?.((keys.prefix + keys.suffixes[keys.positions[0]!]!) as Key, keys.positions.length, bytes);
+    return true;
   }
 
   /** Returns whether everything that will ever be committed in the range at or below `ts` is applied. */
@@ -272,12 +286,6 @@ export class LeaderReads implements CoprocessorRegion {
       if (!(page instanceof LockedRead)) this.#kv.noteRead?.(range.start, page.pairs.length, bytesOfPairs(page.pairs));
       return page;
     });
-  }
-
-  #recordPairsRead(pairs: readonly KvPair[] | undefined): readonly KvPair[] | undefined {
-    const first = pairs?.[0];
-    if (pairs !== undefined && first !== undefined) this.#kv.noteRead?.(first.key, pairs.length, bytesOfPairs(pairs));
-    return pairs;
   }
 
   /** An asynchronous result is valid only if this store still leads the region and its range is unchanged. */

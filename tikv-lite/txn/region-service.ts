@@ -8,6 +8,8 @@
 import type { Key, KeyRange, KvPair, StoreId, TableId, Ts, ValueOrPromise } from '../../base/index.ts';
 import type { FixedWidthPairs } from '../../engine/index.ts';
 import type { CoprocessorReply, CoprocessorRequest } from '../coprocessor/request.ts';
+import type { BorrowedPage, BorrowedPairs, BorrowedRanges } from '../kv/borrowed-pairs.ts';
+import type { KeySet } from '../kv/key-set.ts';
 import type { PackedPairs } from '../kv/packed-pairs.ts';
 import type { SecondaryLocks } from '../mvcc/commands/check-secondary-locks.ts';
 import type { CheckTxnStatusRequest, TxnStatus } from '../mvcc/commands/check-txn-status.ts';
@@ -124,15 +126,17 @@ export type RecordCount =
  * caller has to use the ordinary command. A follower lacks the optional ones.
  */
 export interface RegionFastPaths {
-  /** Returns the pairs of several ranges if all of them are cached and there are at most `limit`. */
-  scanCached(ranges: readonly KeyRange[], at: ReadTs, limit: number): readonly KvPair[] | undefined;
-  /** Returns the pairs of the keys that exist if all keys are cached. */
-  getCached(keys: readonly Key[], at: ReadTs): readonly KvPair[] | undefined;
+  /** Reads as many of the leading ranges as are cached and have at most `limit` keys together. */
+  borrowRanges(ranges: readonly KeyRange[], at: ReadTs, limit: number): BorrowedRanges | undefined;
+  /** Like `scan`, if the page is cached. */
+  borrowPage(range: KeyRange, at: ReadTs, limit: number, reverse: boolean): BorrowedPage | undefined;
+  /** Sets the pairs of `into` at the positions of the keys that exist. Returns false unless all keys are cached. */
+  borrowKeys(keys: KeySet, at: ReadTs, into: BorrowedPairs): boolean;
   /** Returns the stored row count of a table that lies entirely in this region. */
   countRecords?(table: TableId, at: ReadTs): RecordCount | undefined;
   /** Returns whether the transaction still has the pessimistic lock that it was granted at `forUpdateTs`. */
   isLockedBy?(key: Key, startTs: Ts, forUpdateTs: Ts): boolean;
-  /** Like `scanCached`, into one buffer. */
+  /** Copies the pairs of several ranges into one buffer, if all are cached and there are at most `limit`. */
   packCached(ranges: readonly KeyRange[], at: ReadTs, limit: number): PackedPairs | undefined;
   /** Scans forward into one buffer. */
   scanPacked(

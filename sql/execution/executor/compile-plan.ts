@@ -103,20 +103,23 @@ export function compileWith<T>(compiler: PlanCompiler, compile: () => T): T {
   }
 }
 
-/** `goal` is the number of rows that the consumer is expected to take. */
-export function compilePlan(plan: PhysicalPlan, goal?: RowGoal): OperatorFactory {
-  const make = alternativeCompiler?.(plan, () => compileStep(plan, goal)) ?? compileStep(plan, goal);
+/**
+ * `goal` is the number of rows that the consumer is expected to take. With `isResult`, the rows are a statement's
+ * result.
+ */
+export function compilePlan(plan: PhysicalPlan, goal?: RowGoal, isResult = false): OperatorFactory {
+  const make = alternativeCompiler?.(plan, () => compileStep(plan, goal)) ?? compileStep(plan, goal, isResult);
   const watched = activeProfiler;
   return watched === undefined ? make : (context) => watched.instrument(plan, make(context));
 }
 
-function compileStep(plan: PhysicalPlan, goal: RowGoal | undefined): OperatorFactory {
+function compileStep(plan: PhysicalPlan, goal: RowGoal | undefined, isResult = false): OperatorFactory {
   switch (plan.kind) {
     case 'point-get':
       return withTableSnapshot(plan.table, compilePointGet(plan));
     case 'scan':
       if (plan.candidates !== undefined) return compileVectorCandidateScan(plan, plan.candidates.exact);
-      return withTableSnapshot(plan.table, compileScan(plan, goal));
+      return withTableSnapshot(plan.table, compileScan(plan, goal, { isResult }));
     case 'reader':
       return withTableSnapshot(plan.scan.table, compileReader(plan));
     case 'virtual-scan':
@@ -154,7 +157,8 @@ function compileStep(plan: PhysicalPlan, goal: RowGoal | undefined): OperatorFac
       return (context) => new Filter(inBatchesOf(child(context), 1), predicate, context.evaluation);
     }
     case 'project': {
-      const child = yieldingIfExpensive(plan, compilePlan(plan.child, goal));
+      const passesColumns = isResult && plan.expressions.every(({ kind }) => kind === 'column');
+      const child = yieldingIfExpensive(plan, compilePlan(plan.child, goal, passesColumns));
       const expressions = plan.expressions.map(compileExpression);
       return (context) => new Projection(child(context), expressions, context.evaluation);
     }
@@ -210,7 +214,7 @@ function compileStep(plan: PhysicalPlan, goal: RowGoal | undefined): OperatorFac
       }
       const column = items[0]?.expression.plainColumn;
       if (column !== undefined && found !== 'all' && !hasExpensiveCall(plan) && maySkipRows(plan.child)) {
-        const scan = compileScan(plan.child, undefined, column);
+        const scan = compileScan(plan.child, undefined, { boundedColumn: column });
         return (context) => {
           const bound = new TopNCutoff();
           return topN(scan(context, bound), context, bound);
@@ -222,7 +226,7 @@ function compileStep(plan: PhysicalPlan, goal: RowGoal | undefined): OperatorFac
     case 'limit': {
       const range = compileLimit(plan.count, plan.offset);
       const { found } = plan;
-      const child = compilePlan(plan.child, found === 'all' ? undefined : rowGoalOfLimit(range));
+      const child = compilePlan(plan.child, found === 'all' ? undefined : rowGoalOfLimit(range), isResult);
       return (context) =>
         new Limit(child(context), range(context), context.evaluation, foundRowsReporter(context, found));
     }

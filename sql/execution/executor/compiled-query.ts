@@ -29,7 +29,7 @@ export class CompiledQuery {
 
   constructor({ plan, initial, slotCount }: PreparedPlan, access: RowAccess, readsTables: boolean) {
     this.#outputTypes = plan.columns.map((column) => column.type);
-    this.#createOperator = compilePlan(plan);
+    this.#createOperator = compilePlan(plan, undefined, access === 'read');
     this.#initialSubqueries = compileInitPlans(initial);
     this.#parameterSlotCount = slotCount;
     this.#rowAccessMode = access;

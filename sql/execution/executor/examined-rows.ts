@@ -1,7 +1,7 @@
 /** Counts the rows and bytes that a statement examines, for logs, monitoring and resource groups. */
 
 import { bytesOfPairs, type KvPair } from '../../../base/index.ts';
-import { type PackedRows, packedRowsBytes } from '../../../engine/index.ts';
+import { packedRowsBytes, type UndecodedRows } from '../../../engine/index.ts';
 import type { StatementContext } from '../../statement/statement-context.ts';
 import type { ReadSource } from '../../statement/usage.ts';
 
@@ -20,7 +20,7 @@ export function countExaminedPairs(statement: ExaminedCounters, pairs: readonly 
 
 export function countExaminedPackedRows(
   statement: ExaminedCounters,
-  rows: Pick<PackedRows, 'count' | 'places'>,
+  rows: Pick<UndecodedRows, 'count' | 'places'>,
   source?: ReadSource,
 ): void {
   countExamined(statement, rows.count, packedRowsBytes(rows), source);

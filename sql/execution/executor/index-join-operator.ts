@@ -4,9 +4,10 @@
  * the plan relies on the order, such a batch is joined again in halves.
  */
 
-import type { KeyRange, ValueOrPromise } from '../../../base/index.ts';
+import { chain, isPromise, type KeyRange, type ValueOrPromise } from '../../../base/index.ts';
 import {
   type Batch,
+  type Datum,
   type FieldType,
   HashJoin,
   type JoinOptions,
@@ -24,13 +25,14 @@ import {
 import type { ExecutionContext, OperatorFactory } from './execution-context.ts';
 import { hasExpensiveCall } from './expensive-calls.ts';
 import { compileJoinOptions } from './join-options.ts';
-import { endsLater, unionOfRanges } from './key-limits.ts';
+import { unionOfRanges } from './key-limits.ts';
 import { compileRanges, type KeyRangeBuilder } from './key-ranges.ts';
 import { OneBatch } from './one-batch.ts';
 import { rowLocks } from './scan-locker.ts';
 import type { RowGoal } from './scan-operator.ts';
 
 const MAX_OUTER_BATCH_ROWS = 1024;
+const MIN_OUTER_BATCH_ROWS = 8;
 const BATCH_GROWTH_FACTOR = 4;
 
 /** The state that all executions of one join share. */
@@ -42,6 +44,8 @@ interface CompiledIndexJoin {
   readonly ranges: KeyRangeBuilder;
   /** The maximum number of left rows to combine into one batch. */
   readonly maxTogether: number;
+  /** Set if the join may stop early, so that it takes no more left rows than it needs. */
+  readonly goal: RowGoal | undefined;
   /** The types of the output columns. */
   readonly output: readonly FieldType[];
 }
@@ -58,7 +62,16 @@ export function compileIndexJoin(
   // Reading ahead under a LIMIT would lock rows that the statement does not return.
   const locksUnderLimit = goal !== undefined && rowLocks(plan.left).length > 0;
   const maxTogether = hasExpensiveCall(plan) || locksUnderLimit || plan.keepsOrder === true ? 1 : MAX_OUTER_BATCH_ROWS;
-  const compiled = { plan, options, left, right, ranges: compileRanges(scan), maxTogether, output };
+  const compiled = {
+    plan,
+    options,
+    left,
+    right,
+    ranges: compileRanges(scan),
+    maxTogether,
+    goal: plan.keepsOrder === true ? goal : undefined,
+    output,
+  };
   return (context) => new IndexJoin(compiled, context);
 }
 
@@ -77,11 +90,15 @@ class IndexJoin implements Operator {
   readonly #left: Operator;
   /** The hash join for the current batch of left rows. */
   #currentHashJoin: HashJoin | undefined;
-  /** The left rows that must be joined again in smaller batches. The last one comes first. */
+  /** The left rows that were read ahead, or must be joined again in smaller batches. The last one comes first. */
   readonly #outerBatchesToRetry: Batch[] = [];
   #isAtEnd = false;
   /** The target batch size. It starts small, in case the consumer needs only a few rows. */
   #outerBatchRows = 1;
+  /** The left rows of the current hash join, until it has returned its first batch. */
+  #unprobedBatch: Batch | undefined;
+  #joinedLeftRows = 0;
+  #returnedRows = 0;
 
   constructor(join: CompiledIndexJoin, context: ExecutionContext) {
     this.#join = join;
@@ -94,44 +111,70 @@ class IndexJoin implements Operator {
     return this.#left.open();
   }
 
-  async next(): Promise<Batch | null> {
+  next(): ValueOrPromise<Batch | null> {
     for (;;) {
-      const answer = (await this.#currentHashJoin?.next()) ?? null;
-      if (answer !== null) return answer;
-      await this.#endBatch();
-      const batch = this.#outerBatchesToRetry.pop() ?? (await this.#nextOuterBatch());
-      if (batch === null) return null;
-      await yieldOrInterrupt(this.#context.evaluation);
-      const { right, options, plan } = this.#join;
-      this.#context.runtimeScanRanges.set(plan.number, this.#rangesFor(batch));
-      this.#currentHashJoin = new HashJoin(
-        new OneBatch(this.#left.output, batch),
-        right(this.#context),
-        options,
-        this.#context.evaluation,
-      );
-      await this.#currentHashJoin.open();
-      const first = await this.#currentHashJoin.next();
-      if (plan.keepsOrder === true && this.#currentHashJoin.hasSpilled && batch.length > 1) {
-        const middle = batch.length >> 1;
-        this.#outerBatchesToRetry.push(sliceBatch(batch, middle, batch.length), sliceBatch(batch, 0, middle));
-      } else if (first !== null) return first;
-      await this.#endBatch();
+      const step =
+        this.#currentHashJoin === undefined ? this.#startBatch() : this.#continueBatch(this.#currentHashJoin);
+      if (isPromise(step)) return step.then((late) => (late === undefined ? this.next() : late));
+      if (step !== undefined) return step;
     }
   }
 
-  async #endBatch(): Promise<void> {
-    await this.#currentHashJoin?.close();
-    this.#currentHashJoin = undefined;
+  /** Returns null if there are no more left rows. */
+  #startBatch(): ValueOrPromise<null | undefined> {
+    return chain(this.#outerBatchesToRetry.pop() ?? this.#nextOuterBatch(), (whole) => {
+      if (whole === null) return null;
+      const { right, options, plan } = this.#join;
+      const { evaluation, runtimeScanRanges } = this.#context;
+      const batch = this.#neededRows(whole);
+      return chain(this.#joinedLeftRows === 0 ? undefined : yieldOrInterrupt(evaluation), () => {
+        runtimeScanRanges.set(plan.number, this.#rangesFor(batch));
+        const left = new OneBatch(this.#left.output, batch);
+        this.#currentHashJoin = new HashJoin(left, right(this.#context), options, evaluation);
+        this.#unprobedBatch = batch;
+        this.#joinedLeftRows += batch.length;
+        return chain(this.#currentHashJoin.open(), () => undefined);
+      });
+    });
+  }
+
+  /** Returns the rows that are still wanted, and keeps the others for later. Batches grow with the rows that had no match. */
+  #neededRows(batch: Batch): Batch {
+    const missing = (this.#join.goal?.(this.#context) ?? Number.POSITIVE_INFINITY) - this.#returnedRows;
+    const size = Math.max(MIN_OUTER_BATCH_ROWS, missing, this.#joinedLeftRows - (missing > 0 ? this.#returnedRows : 0));
+    if (batch.length <= size) return batch;
+    this.#outerBatchesToRetry.push(sliceBatch(batch, size, batch.length));
+    return sliceBatch(batch, 0, size);
+  }
+
+  /** Returns undefined after the last rows of the current left batch. */
+  #continueBatch(join: HashJoin): ValueOrPromise<Batch | undefined> {
+    return chain(join.next(), (rows) => {
+      const batch = this.#unprobedBatch;
+      this.#unprobedBatch = undefined;
+      if (batch !== undefined && batch.length > 1 && this.#join.plan.keepsOrder === true && join.hasSpilled) {
+        const middle = batch.length >> 1;
+        this.#outerBatchesToRetry.push(sliceBatch(batch, middle, batch.length), sliceBatch(batch, 0, middle));
+      } else if (rows !== null) {
+        this.#returnedRows += rows.length;
+        return rows;
+      }
+      this.#currentHashJoin = undefined;
+      return chain(join.close(), () => undefined);
+    });
   }
 
   /** Returns the next left batch. Small batches, such as those after a selective filter, are combined. */
-  async #nextOuterBatch(): Promise<Batch | null> {
-    const first = this.#isAtEnd ? null : await this.#left.next();
-    if (first === null) return null;
-    const wanted = this.#outerBatchRows;
-    this.#outerBatchRows = Math.min(this.#join.maxTogether, BATCH_GROWTH_FACTOR * Math.max(wanted, first.length));
-    if (first.length >= wanted) return first;
+  #nextOuterBatch(): ValueOrPromise<Batch | null> {
+    return chain(this.#isAtEnd ? null : this.#left.next(), (first) => {
+      if (first === null) return null;
+      const wanted = this.#outerBatchRows;
+      this.#outerBatchRows = Math.min(this.#join.maxTogether, BATCH_GROWTH_FACTOR * Math.max(wanted, first.length));
+      return first.length >= wanted ? first : this.#combineOuterBatches(first, wanted);
+    });
+  }
+
+  async #combineOuterBatches(first: Batch, wanted: number): Promise<Batch> {
     const rows = new RowStore(this.#left.output);
     for (let batch: Batch | null = first; batch !== null; batch = await this.#left.next()) {
       rows.append(batch);
@@ -145,20 +188,36 @@ class IndexJoin implements Operator {
   #rangesFor(batch: Batch): readonly KeyRange[] {
     const { plan, ranges } = this.#join;
     const { evaluation, parameters } = this.#context;
-    const found = new Map<string, KeyRange>();
-    for (let row = 0; row < batch.length; row++) {
-      for (const { column, slot } of plan.bindings) parameters[slot] = batch.columns[column]?.values[row] ?? null;
-      for (const range of ranges(evaluation)) {
-        const known = found.get(range.start);
-        if (known === undefined || endsLater(range, known)) found.set(range.start, range);
-      }
+    const found: KeyRange[] = [];
+    const [only, second] = plan.bindings;
+    const numbers = only && second === undefined ? distinctNumbers(batch.columns[only.column]!.values) : undefined;
+    for (let row = 0; row < (numbers ?? batch).length; row++) {
+      if (numbers !== undefined) parameters[only!.slot] = numbers[row]!;
+      else for (const { column, slot } of plan.bindings) parameters[slot] = batch.columns[column]?.values[row] ?? null;
+      for (const range of ranges(evaluation)) found.push(range);
     }
     // Overlapping ranges are merged, so that no pair is read twice.
-    return unionOfRanges([...found.values()]);
+    return unionOfRanges(found);
   }
 
-  async close(): Promise<void> {
-    await this.#currentHashJoin?.close();
-    await this.#left.close();
+  close(): ValueOrPromise<void> {
+    return chain(this.#currentHashJoin?.close(), () => this.#left.close());
   }
+}
+
+/**
+ * Returns the distinct values in ascending order, with NULL first, or undefined unless all are small integers. Numbers
+ * sort much faster than their keys, which then come out in order.
+ */
+function distinctNumbers(values: readonly Datum[]): readonly (number | null)[] | undefined {
+  if (values.length < MIN_OUTER_BATCH_ROWS) return undefined;
+  const numbers = new Int32Array(values.length);
+  let count = 0;
+  for (const value of values) {
+    if (typeof value === 'number' && (value | 0) === value) numbers[count++] = value;
+    else if (value !== null) return undefined;
+  }
+  const distinct: (number | null)[] = count < values.length ? [null] : [];
+  for (const value of numbers.subarray(0, count).sort()) if (value !== distinct.at(-1)) distinct.push(value);
+  return distinct;
 }

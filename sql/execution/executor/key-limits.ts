@@ -30,11 +30,17 @@ export const DESCENDING_NULL = '\xff';
 export interface CompiledValue {
   readonly value: CompiledExpression['evaluateRow'];
   readonly type: FieldType;
+  /** It is a constant or a parameter, so evaluating it twice has no effect. */
+  readonly isPlain: boolean;
 }
 
 export function compileValue(expression: Expression): CompiledValue {
-  if (expression.kind === 'constant') return { value: () => expression.value, type: expression.type };
-  return { value: compileExpression(expression).evaluateRow, type: expression.type };
+  if (expression.kind === 'constant') return { value: () => expression.value, type: expression.type, isPlain: true };
+  return {
+    value: compileExpression(expression).evaluateRow,
+    type: expression.type,
+    isPlain: expression.kind === 'parameter',
+  };
 }
 
 export interface CompiledBound extends CompiledValue {
@@ -148,6 +154,9 @@ export function clampRanges(ranges: readonly KeyRange[], limits: KeyRange): read
 
 /** Sorts `ranges` in place, and returns them with overlapping ranges merged. */
 export function unionOfRanges(ranges: KeyRange[]): readonly KeyRange[] {
+  const endsBeforeNext = ({ end }: KeyRange, i: number): boolean =>
+    i === ranges.length - 1 || (end !== undefined && end <= ranges[i + 1]!.start);
+  if (ranges.every(endsBeforeNext)) return ranges;
   const union: KeyRange[] = [];
   for (const range of ranges.sort((left, right) => (left.start < right.start ? -1 : 1))) {
     const last = union.at(-1);

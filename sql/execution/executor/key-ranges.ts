@@ -347,6 +347,8 @@ function compileIntRanges(table: TableInfo, ranges: KeyRanges): KeyRangeBuilder 
         const datum = only.value(NO_ROW, context);
         if (typeof datum === 'number' && datum >= 0) return [prefixRange((prefix + encodeIntHandle(datum)) as Key)];
       }
+      const numbers = values.length > 1 ? nonNegativeIntegers(values, context) : undefined;
+      if (numbers !== undefined) return numbers.map((value) => prefixRange((prefix + encodeIntHandle(value)) as Key));
       const found = new Set<bigint>();
       for (const { value, type: from } of values) {
         const datum = value(NO_ROW, context);
@@ -377,6 +379,17 @@ function compileIntRanges(table: TableInfo, ranges: KeyRanges): KeyRangeBuilder 
     }
     return spread(from, to);
   };
+}
+
+/** Returns the distinct values in ascending order, or undefined unless all are integers that need no conversion. */
+function nonNegativeIntegers(values: readonly CompiledValue[], context: EvaluationContext): number[] | undefined {
+  const numbers: number[] = [];
+  for (const { value, type, isPlain } of values) {
+    const datum = isPlain && type.class === 'int' ? value(NO_ROW, context) : undefined;
+    if (typeof datum !== 'number' || datum < 0) return undefined;
+    numbers.push(datum);
+  }
+  return numbers.sort((left, right) => left - right).filter((value, i) => i === 0 || value !== numbers[i - 1]);
 }
 
 /** Converts a handle between key order and value order, by inverting the first bit if it is unsigned. */

@@ -5,11 +5,22 @@
  */
 
 import { chain, isPromise, type KeyRange, type KvPair, reportIfBug, type ValueOrPromise } from '../../../base/index.ts';
-import { type Batch, batchOf, emptyVectors, type FieldType, gatherRows, type Operator } from '../../../engine/index.ts';
-import { BATCH_BYTES, KeyListScanner, KeyQueue, type Scanner } from '../../../tikv-lite/index.ts';
+import {
+  type Batch,
+  type BorrowedRows,
+  batchOf,
+  emptyVectors,
+  type FieldType,
+  gatherRows,
+  type Handle,
+  type Operator,
+} from '../../../engine/index.ts';
+import { BATCH_BYTES, KeyListScanner, KeyQueue, MAX_BATCH_BYTES, type Scanner } from '../../../tikv-lite/index.ts';
 import type { PhysicalScan } from '../../planning/plan/physical-plan.ts';
-import { countExaminedPairs } from './examined-rows.ts';
+import { countExaminedPackedRows, countExaminedPairs } from './examined-rows.ts';
 import type { ExecutionContext } from './execution-context.ts';
+import type { RowUse } from './packed-reader.ts';
+import { borrowRecords, handlesOfPairs, handlesOfRows } from './record-lookups.ts';
 import type { CompiledScan } from './scan-operator.ts';
 
 const FIRST_BATCH_ROWS = 128;
@@ -24,8 +35,6 @@ const FIRST_PAGE_PAIRS = 64;
 const PAGE_GROWTH_FACTOR = 4;
 /** The number of ranges whose first pages are read from disk concurrently. */
 const MAX_CONCURRENT_SCANS = 16;
-/** The maximum number of ranges that are read from the cache in one call. */
-const MAX_CACHED_RANGES = 128;
 
 export function hasManyRanges({ lock, ranges, givenBy }: PhysicalScan): boolean {
   if (lock !== undefined) return false;
@@ -43,6 +52,9 @@ export class MultiRangeScanOperator implements Operator {
   readonly output: readonly FieldType[];
   readonly #scan: CompiledScan;
   readonly #context: ExecutionContext;
+  readonly #use: RowUse;
+  /** The scan is the inner side of an index join, which reads all of it at once. */
+  readonly #isReadWhole: boolean;
   #ranges: readonly KeyRange[] = [];
   #rangeIndex = 0;
   #scanner: Scanner | undefined;
@@ -60,7 +72,9 @@ export class MultiRangeScanOperator implements Operator {
   /** The records of the index entries that were read. */
   readonly #pendingRecordKeys = new KeyQueue();
 
-  constructor(scan: CompiledScan, context: ExecutionContext, wanted: number) {
+  constructor(scan: CompiledScan, context: ExecutionContext, wanted: number, use: RowUse) {
+    this.#use = use;
+    this.#isReadWhole = scan.plan.givenBy !== undefined && wanted === Number.POSITIVE_INFINITY;
     this.#scan = scan;
     this.#context = context;
     this.output = scan.output;
@@ -80,28 +94,66 @@ export class MultiRangeScanOperator implements Operator {
       this.#context.evaluation.checkInterrupted();
       if (!this.#pendingRecordKeys.isEmpty) return chain(this.#readRecords(), (rows) => rows ?? this.next());
       this.#batchBytes = 0;
-      const pairs = this.#scan.hasWholeKeys ? this.#readNextKeyBatch() : (this.#scanCached() ?? this.#fillBatch([]));
-      const batch = isPromise(pairs) ? pairs.then((late) => this.#toBatch(late)) : this.#toBatch(pairs);
+      if (this.#scanner === undefined && this.#rangeIndex >= this.#ranges.length) return null;
+      const rows = this.#scan.mayBorrow ? this.#borrowNextBatch() : undefined;
+      const batch = rows === undefined ? this.#readNextBatch() : this.#borrowedRowsToBatch(rows);
       if (isPromise(batch)) return batch.then((late) => (late === undefined ? this.next() : late));
       if (batch !== undefined) return batch;
     }
   }
 
+  #readNextBatch(): ValueOrPromise<Batch | null | undefined> {
+    const pairs = this.#scan.hasWholeKeys ? this.#readNextKeyBatch() : this.#fillBatch([]);
+    return isPromise(pairs) ? pairs.then((late) => this.#toBatch(late)) : this.#toBatch(pairs);
+  }
+
   /** Returns the pairs for the next batch of keys, or undefined after the last key. */
   #readNextKeyBatch(): ValueOrPromise<readonly KvPair[] | undefined> {
-    this.#scanner ??= new KeyListScanner(this.#context.reader, this.#ranges);
+    this.#scanner ??= new KeyListScanner(this.#context.reader, this.#ranges.slice(this.#rangeIndex));
     return chain(this.#scanner.next(this.#batchSize), (pairs) => (pairs.length === 0 ? undefined : pairs));
   }
 
-  /** Reads all ranges in one call if they are few and cached, which is much cheaper than one by one. */
-  #scanCached(): readonly KvPair[] | undefined {
-    const { length } = this.#ranges;
-    if (this.#rangeIndex > 0 || this.#scanner !== undefined || length === 0 || length > MAX_CACHED_RANGES)
-      return undefined;
-    if (this.#scan.plan.reverse) return undefined;
-    const pairs = this.#context.reader.scanCached?.(this.#ranges, this.#batchSize);
-    if (pairs !== undefined) this.#rangeIndex = length;
-    return pairs;
+  /** Reads the next ranges in one call if they are cached, which is much cheaper than one by one. */
+  #borrowNextBatch(): BorrowedRows | undefined {
+    const size = this.#isReadWhole ? MAX_BATCH_ROWS : this.#batchSize;
+    if (this.#scanner !== undefined) return this.#scanner.nextBorrowed?.(size);
+    const { reader } = this.#context;
+    if (reader.borrowKeys === undefined || this.#startedScans.length > 0) return undefined;
+    const ranges = this.#ranges.slice(this.#rangeIndex, this.#rangeIndex + size);
+    if (this.#scan.hasWholeKeys) {
+      const pairs = reader.borrowKeys(
+        '',
+        ranges.map(({ start }) => start),
+      );
+      if (pairs === undefined || pairs.valueBytes > MAX_BATCH_BYTES) return undefined;
+      this.#rangeIndex += ranges.length;
+      return pairs;
+    }
+    const found = this.#scan.plan.reverse ? undefined : reader.borrowRanges?.(ranges, size);
+    this.#rangeIndex += found?.ranges ?? 0;
+    return found?.pairs;
+  }
+
+  #borrowedRowsToBatch(rows: BorrowedRows): ValueOrPromise<Batch | undefined> {
+    countExaminedPackedRows(this.#context.statement, rows, this.#scan.source);
+    this.#batchSize = Math.min(MAX_BATCH_ROWS, this.#batchSize * 2);
+    if (rows.count === 0 || !this.#scan.lookup) return this.#decodeRows(rows);
+    return this.#lookUpRecords(handlesOfRows(this.#scan, rows));
+  }
+
+  #lookUpRecords(handles: readonly Handle[]): ValueOrPromise<Batch | undefined> {
+    const { mayBorrow, codec } = this.#scan;
+    const records = mayBorrow ? borrowRecords(this.#scan, this.#context.reader, handles) : undefined;
+    if (records !== undefined) return this.#decodeRows(records);
+    this.#pendingRecordKeys.fill(handles.map((handle) => codec.recordKey(handle)));
+    return this.#readRecords();
+  }
+
+  #decodeRows(rows: BorrowedRows): ValueOrPromise<Batch | undefined> {
+    const { evaluation } = this.#context;
+    const { batch } = this.#scan.readPacked(rows, evaluation, this.#use);
+    if (batch.length > 0) return batch;
+    return this.#rangeIndex < this.#ranges.length ? evaluation.yieldIfDue?.()?.then(() => undefined) : undefined;
   }
 
   /**
@@ -196,11 +248,8 @@ export class MultiRangeScanOperator implements Operator {
     if (pairs.length >= this.#batchSize) this.#batchSize = Math.min(MAX_BATCH_ROWS, this.#batchSize * 2);
     const live = this.#scan.indexWithLeftovers?.liveEntries(pairs) ?? pairs;
     if (live.length === 0 && pairs.length > 0) return this.#context.evaluation.yieldIfDue?.()?.then(() => undefined);
-    if (!this.#scan.lookup) return this.#decode(live);
-    const { plan, codec } = this.#scan;
-    const index = codec.indexCodec(plan.index as NonNullable<typeof plan.index>);
-    this.#pendingRecordKeys.fill(live.map(({ key, value }) => codec.recordKey(index.decodeHandle(key, value))));
-    return this.#readRecords();
+    if (!this.#scan.lookup || live.length === 0) return this.#decode(live);
+    return this.#lookUpRecords(handlesOfPairs(this.#scan, live));
   }
 
   #readRecords(): ValueOrPromise<Batch | undefined> {
@@ -215,6 +264,7 @@ export class MultiRangeScanOperator implements Operator {
     const batch = batchOf(vectors, output, pairs.length);
     const rows = predicate?.select(batch, evaluation);
     const passed = rows === undefined ? batch : gatherRows(batch, rows);
+    this.#use.discardedRows = Math.max(0, this.#use.discardedRows - passed.length);
     return passed.length === 0 ? undefined : passed;
   }
 

@@ -1,7 +1,8 @@
 /**
  * Table and index scans. Rows are decoded from key-value pairs straight into column vectors. Batches start small, so
  * that short queries read little, and then grow. A scan of a non-covering index fetches the table rows in batches and
- * returns them in index order. `scan-locker.ts` takes the locks of a locking scan.
+ * returns them in index order. Cached rows are decoded where they are, without a copy. `scan-locker.ts` takes the
+ * locks of a locking scan.
  */
 
 import {
@@ -11,7 +12,6 @@ import {
   type KeyRange,
   type KvPair,
   partitionPoint,
-  readBinary,
   type ValueOrPromise,
 } from '../../../base/index.ts';
 import {
@@ -19,13 +19,19 @@ import {
   batchOf,
   type CompiledConjunction,
   compileConjunction,
+  compileExpression,
   emptyVectors,
   type FieldType,
   Filter,
   gatherRows,
+  type Handle,
   type IndexCodec,
   indexAppender,
+  keyOfRow,
+  limitValue,
   mayTakeLong,
+  NO_ROW,
+  nullVector,
   type Operator,
   type PackedRows,
   type RowAppender,
@@ -33,9 +39,11 @@ import {
   TimeSlicer,
   type TopNCutoff,
   timeSliced,
+  type UndecodedRows,
 } from '../../../engine/index.ts';
-import { KeyListScanner, KeyQueue, type Scanner } from '../../../tikv-lite/index.ts';
+import { KeyListScanner, KeyQueue, MAX_FILL_PAIRS, type Scanner } from '../../../tikv-lite/index.ts';
 import { isUniqueKeyLookup } from '../../planning/optimizer/access-path.ts';
+import { isVolatile } from '../../planning/plan/expressions.ts';
 import { hasDynamicRanges, type PhysicalScan, reordersKeys } from '../../planning/plan/physical-plan.ts';
 import { LOCK_BATCH_ROWS, MIN_ROWS_AHEAD, UNBATCHED_ROWS_AFTER_FAILURE } from '../../schema/table/lock-ahead.ts';
 import { type TableCodec, tableCodec } from '../../schema/table/table-codec.ts';
@@ -44,12 +52,13 @@ import { countExaminedPackedRows, countExaminedPairs } from './examined-rows.ts'
 import type { ExecutionContext } from './execution-context.ts';
 import { compileIndexMerge } from './index-merge-operator.ts';
 import { compileScanRanges, paddedKeyOrder } from './key-ranges.ts';
-import { type PackedReader, packedReader } from './packed-reader.ts';
+import { type PackedReader, packedReader, type RowUse } from './packed-reader.ts';
 import type { PaddedKeyOrder } from './padded-key-order.ts';
 import { PaddedOrderScanner } from './padded-order-scanner.ts';
 import { compilePartitionMerge } from './partition-merge.ts';
 import { scanSource } from './plan-usage.ts';
 import { hasManyRanges, MultiRangeScanOperator, OVERFETCH_FACTOR } from './ranges-operator.ts';
+import { borrowRecords, handlesOfPairs, handlesOfRows } from './record-lookups.ts';
 import { withScanFilter } from './scan-filter.ts';
 import { type ScanKeyLookups, ScanLocker } from './scan-locker.ts';
 import { compileSkipScan } from './skipping-operator.ts';
@@ -58,6 +67,8 @@ import { UnsignedHandleScanner } from './unsigned-handle-scanner.ts';
 const FIRST_BATCH_ROWS = 128;
 const MAX_BATCH_ROWS = 1024;
 const MIN_ESTIMATED_BATCH_ROWS = 32;
+/** After a smaller page, the check for yielding costs more than the page. */
+const MIN_ROWS_BEFORE_YIELD = 8;
 
 /** The state that all executions of one scan share. */
 export interface CompiledScan extends ScanKeyLookups {
@@ -71,6 +82,10 @@ export interface CompiledScan extends ScanKeyLookups {
   readonly indexWithLeftovers: IndexCodec | undefined;
   readonly append: RowAppender;
   readonly readPacked: PackedReader;
+  /** False if the scan must see each pair, or if a condition could access the storage while rows are borrowed. */
+  readonly mayBorrow: boolean;
+  /** See `RowUse`. */
+  readonly isResult: boolean;
   readonly predicate: CompiledConjunction | undefined;
   /** The conditions from the first slow one onward. They are applied to the rows that pass `predicate`. */
   readonly slowPredicate: CompiledConjunction | undefined;
@@ -80,11 +95,18 @@ export interface CompiledScan extends ScanKeyLookups {
 /** How many rows of an operator the plan above it is expected to take, in one execution. It may take more. */
 export type RowGoal = (context: ExecutionContext) => number;
 
-/** `boundedColumn` is the sort column of a top-N above, whose current threshold lets the scan drop rows early. */
+/** What the operators directly above a scan do with its rows. */
+export interface ScanConsumer {
+  /** The sort column of a top-N, whose current threshold lets the scan drop rows early. */
+  readonly boundedColumn?: number;
+  /** They pass columns of the rows on to the client, unchanged. */
+  readonly isResult?: boolean;
+}
+
 export function compileScan(
   plan: PhysicalScan,
   goal: RowGoal | undefined,
-  boundedColumn?: number,
+  { boundedColumn, isResult = false }: ScanConsumer = {},
 ): (context: ExecutionContext, bound?: TopNCutoff) => Operator {
   if (plan.skipping !== undefined) return compileSkipScan(plan, plan.skipping, (scan) => compileScan(scan, undefined));
   if (hasDynamicRanges(plan)) return compileIndexMerge(plan, (records) => compileScan(records, goal));
@@ -95,6 +117,7 @@ export function compileScan(
   const firstSlow = plan.conditions.findIndex(mayTakeLong);
   const quick = firstSlow < 0 ? plan.conditions : plan.conditions.slice(0, firstSlow);
   const predicate = quick.length === 0 ? undefined : compileConjunction(quick);
+  let append: RowAppender | undefined;
   const compiled: CompiledScan = {
     plan,
     source: scanSource(plan),
@@ -102,10 +125,9 @@ export function compileScan(
     ranges: compileScanRanges(plan),
     paddedOrder: plan.paddedOrder?.sorts === 'keys' ? paddedKeyOrder(plan) : undefined,
     indexWithLeftovers: index?.isLeftover && index,
-    append:
-      plan.index !== undefined && plan.covering
-        ? indexAppender(plan.table, plan.index, plan.offsets)
-        : recordAppender(plan.table, plan.offsets),
+    append: (vectors, key, value, zone) => (append ??= rowAppenderOf(plan))(vectors, key, value, zone),
+    mayBorrow: index?.isLeftover === undefined && !quick.some(isVolatile),
+    isResult: isResult && firstSlow < 0,
     readPacked: packedReader(plan, predicate, boundedColumn),
     predicate,
     slowPredicate: firstSlow < 0 ? undefined : compileConjunction(plan.conditions.slice(firstSlow)),
@@ -114,28 +136,36 @@ export function compileScan(
     hasWholeKeys: isUniqueKeyLookup(plan),
   };
   const isScattered = hasManyRanges(plan) && !reordersKeys(plan);
+  const offset = firstSlow < 0 && plan.discarded ? compileExpression(plan.discarded.rows).evaluateRow : undefined;
   return (context, bound) => {
     const wanted = goal?.(context) ?? plan.expectedRows ?? Number.POSITIVE_INFINITY;
-    if (!isScattered) return new ScanOperator(compiled, context, wanted, bound);
-    const rows = new MultiRangeScanOperator(compiled, withScanFilter(plan, context), wanted);
-    const { evaluation } = context;
+    const { evaluation, statement, locks } = context;
+    const use: RowUse = {
+      bound,
+      discardedRows: offset === undefined || locks !== undefined ? 0 : limitValue(offset(NO_ROW, evaluation)),
+      isResult: compiled.isResult && locks === undefined && statement.acceptsStoredRows === true,
+    };
+    if (!isScattered) return new ScanOperator(compiled, context, wanted, use);
+    const rows = new MultiRangeScanOperator(compiled, withScanFilter(plan, context), wanted, use);
     return compiled.slowPredicate === undefined
       ? rows
       : new Filter(timeSliced(rows, evaluation), compiled.slowPredicate, evaluation);
   };
 }
 
-function keysOf({ bytes, places, count }: PackedRows): Key[] {
-  const keys: Key[] = [];
-  for (let at = 0; at < 4 * count; at += 4) keys.push(readBinary(bytes, places[at]!, places[at + 1]!) as Key);
-  return keys;
+function rowAppenderOf({ table, index, covering, offsets }: PhysicalScan): RowAppender {
+  return index !== undefined && covering ? indexAppender(table, index, offsets) : recordAppender(table, offsets);
+}
+
+function keysOf(rows: UndecodedRows): Key[] {
+  return Array.from({ length: rows.count }, (_, row) => keyOfRow(rows, row));
 }
 
 class ScanOperator implements Operator {
   readonly output: readonly FieldType[];
   readonly #scan: CompiledScan;
   readonly #context: ExecutionContext;
-  readonly #topNBound: TopNCutoff | undefined;
+  readonly #use: RowUse;
   #ranges: readonly KeyRange[] = [];
   #rangeIndex = 0;
   #prefetchedRangeIndex = -1;
@@ -145,15 +175,17 @@ class ScanOperator implements Operator {
   #scanner: Scanner | undefined;
   /** The records of the index entries that were read. */
   #pendingRecordKeys: KeyQueue | undefined;
+  /** The handles that follow those of discarded rows in a page. */
+  #pendingHandles: readonly Handle[] | undefined;
   #batchSize: number;
   /** The next batch is the first, and has all the rows that are expected to be needed. */
   #isEstimated: boolean;
   readonly #locker: ScanLocker | undefined;
 
-  constructor(scan: CompiledScan, context: ExecutionContext, wanted: number, bound: TopNCutoff | undefined) {
+  constructor(scan: CompiledScan, context: ExecutionContext, wanted: number, use: RowUse) {
     this.#scan = scan;
     this.#context = context;
-    this.#topNBound = bound;
+    this.#use = use;
     this.output = scan.output;
     const isExact = scan.plan.conditions.length === 0 && wanted !== Number.POSITIVE_INFINITY;
     this.#batchSize = Math.max(
@@ -180,6 +212,9 @@ class ScanOperator implements Operator {
     for (;;) {
       if (this.#locker?.hasPending === true)
         return chain(this.#locker.lockNextPendingBatch(), (rows) => rows ?? this.next());
+      const handles = this.#pendingHandles;
+      this.#pendingHandles = undefined;
+      if (handles !== undefined) return chain(this.#lookUpRecords(handles), (rows) => rows ?? this.next());
       if (this.#pendingRecordKeys?.isEmpty === false)
         return chain(this.#readRecords(this.#pendingRecordKeys), (rows) => rows ?? this.next());
       if (this.#rangeIndex === this.#prelockedRangesEnd && this.#rangeIndex < this.#ranges.length)
@@ -221,8 +256,11 @@ class ScanOperator implements Operator {
     return plan.index === undefined || !this.#needsKeys();
   }
 
+  /** An index whose records are looked up is read in pages that the store caches, as it does those records. */
   #pageSize(): number {
-    return this.#locker?.pageSize(this.#batchSize) ?? this.#batchSize;
+    const isLocalLookup = this.#scan.lookup !== undefined && this.#context.reader.prefetcher === undefined;
+    const size = isLocalLookup ? Math.min(this.#batchSize, MAX_FILL_PAIRS) : this.#batchSize;
+    return this.#locker?.pageSize(size) ?? size;
   }
 
   /**
@@ -230,18 +268,29 @@ class ScanOperator implements Operator {
    * exhausted.
    */
   #readPage(rows: PackedRows | undefined, scanner: Scanner): ValueOrPromise<Batch | undefined> {
-    if (rows !== undefined) return this.#packedRowsToBatch(rows);
+    if (rows !== undefined) return this.#undecodedRowsToBatch(rows);
+    const borrowed = this.#mayBorrow() ? scanner.nextBorrowed?.(this.#pageSize()) : undefined;
+    if (borrowed !== undefined) return this.#undecodedRowsToBatch(borrowed);
     return chain(scanner.next(this.#pageSize()), (page) => this.#pairsToBatch(page));
   }
 
-  #packedRowsToBatch(rows: PackedRows): ValueOrPromise<Batch | undefined> {
-    const { evaluation } = this.#context;
+  #mayBorrow(): boolean {
+    return this.#scan.mayBorrow && this.#locker === undefined;
+  }
+
+  #undecodedRowsToBatch(rows: UndecodedRows): ValueOrPromise<Batch | undefined> {
     countExaminedPackedRows(this.#context.statement, rows, this.#scan.source);
     this.#countRead(rows.count);
-    const { batch, rows: passing } = this.#scan.readPacked(rows, evaluation, this.#topNBound);
-    const keys = this.#needsKeys() ? keysOf(passing) : undefined;
-    rows.release?.();
-    return batch.length === 0 ? this.#yieldIfDue() : this.#filterAndLock(batch, keys);
+    return this.#scan.lookup ? this.#lookUpRecords(handlesOfRows(this.#scan, rows)) : this.#decodeRows(rows);
+  }
+
+  #decodeRows(rows: UndecodedRows): ValueOrPromise<Batch | undefined> {
+    const [{ count }, needsKeys] = [rows, this.#needsKeys()];
+    const { batch, rows: passing } = this.#scan.readPacked(rows, this.#context.evaluation, this.#use, needsKeys);
+    const keys = needsKeys ? keysOf(passing) : undefined;
+    if (needsKeys && 'bytes' in rows) rows.release?.();
+    if (batch.length > 0) return this.#filterAndLock(batch, keys);
+    return count < MIN_ROWS_BEFORE_YIELD ? undefined : this.#yieldIfDue();
   }
 
   /** Pages grow by what was read. Many short ranges thus keep small pages, which the store caches. */
@@ -329,13 +378,21 @@ class ScanOperator implements Operator {
     this.#countRead(pairs.length);
     const live = this.#scan.indexWithLeftovers?.liveEntries(pairs) ?? pairs;
     if (live.length === 0) return this.#yieldIfDue();
-    return this.#scan.lookup ? this.#lookUpRecords(live) : this.#decode(live);
+    return this.#scan.lookup ? this.#lookUpRecords(handlesOfPairs(this.#scan, live)) : this.#decode(live);
   }
 
-  #lookUpRecords(entries: readonly KvPair[]): ValueOrPromise<Batch | undefined> {
-    const { plan, codec } = this.#scan;
-    const index = codec.indexCodec(plan.index as NonNullable<typeof plan.index>);
-    const keys = entries.map((entry) => codec.recordKey(index.decodeHandle(entry.key, entry.value)));
+  #lookUpRecords(handles: readonly Handle[]): ValueOrPromise<Batch | undefined> {
+    const { plan, codec, output } = this.#scan;
+    const needsNoRecord = plan.conditions.length === 0 && plan.discarded?.neededColumns.length === 0;
+    const discarded = needsNoRecord ? Math.min(this.#use.discardedRows, handles.length) : 0;
+    if (discarded > 0) {
+      this.#use.discardedRows -= discarded;
+      this.#pendingHandles = discarded < handles.length ? handles.slice(discarded) : undefined;
+      return { length: discarded, columns: output.map((type) => nullVector(type, discarded)) };
+    }
+    const records = this.#mayBorrow() ? borrowRecords(this.#scan, this.#context.reader, handles) : undefined;
+    if (records !== undefined) return this.#decodeRows(records);
+    const keys = handles.map((handle) => codec.recordKey(handle));
     this.#pendingRecordKeys ??= new KeyQueue();
     this.#pendingRecordKeys.fill(keys);
     return this.#readRecords(this.#pendingRecordKeys);
@@ -357,6 +414,7 @@ class ScanOperator implements Operator {
       if (rows.length === 0) return pairs.length < FIRST_BATCH_ROWS ? undefined : this.#yieldIfDue();
       batch = gatherRows(batch, rows);
     }
+    this.#use.discardedRows = Math.max(0, this.#use.discardedRows - batch.length);
     if (!this.#needsKeys()) return this.#filterAndLock(batch, undefined);
     const keys = (rows?.map((row) => pairs[row] as KvPair) ?? pairs).map((pair) => this.#recordKey(pair));
     return this.#filterAndLock(batch, keys);

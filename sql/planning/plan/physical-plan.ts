@@ -213,6 +213,8 @@ export interface PhysicalScan extends PhysicalBase, TableAccess, KeyAccess {
   readonly probe?: VectorProbe | undefined;
   /** The number of rows that a LIMIT is expected to take through the operators in between. It sizes the first batch. */
   readonly expectedRows?: number | undefined;
+  /** An OFFSET above discards the first `rows` rows, and until then only these output columns of them are read. */
+  readonly discarded?: { readonly rows: Expression; readonly neededColumns: readonly number[] } | undefined;
   /**
    * Set if the rows of several partitions must be in one order. 'sequence' reads one partition after the other. With
    * sort items, which are output columns, all partitions are read at once and merged.
@@ -319,7 +321,7 @@ export interface PhysicalIndexJoin extends Omit<PhysicalHashJoin, 'kind'> {
   readonly number: number;
   /** Left columns that the ranges refer to, and the parameter each is put into. */
   readonly bindings: readonly { readonly column: number; readonly slot: number }[];
-  /** The plan above relies on the order of the left rows, and may stop early. */
+  /** The plan above relies on the order of the left rows, and may stop early. Each has at most one match. */
   readonly keepsOrder?: boolean;
 }
 

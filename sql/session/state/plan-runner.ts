@@ -255,6 +255,7 @@ export class PlanRunner {
 
   #execute(plan: ExecutablePlan, run: StatementRun, { writer }: ResultDestination): ValueOrPromise<StatementOutcome> {
     if (plan.checks !== undefined) for (const check of plan.checks) check(run);
+    run.acceptsStoredRows = writer.rowFormat !== undefined && plan.columns.length > 0;
     return this.#session.server.offload?.execute(plan, run, this.#session, writer) ?? plan.execute(run);
   }
 

@@ -11,7 +11,7 @@ import {
   type ValueOrPromise,
   type YieldPoint,
 } from '../../../base/index.ts';
-import { type Batch, LargeJson, type Operator } from '../../../engine/index.ts';
+import { type Batch, LargeJson, type Operator, StoredBatch } from '../../../engine/index.ts';
 
 export type BatchSink = (batch: Batch) => ValueOrPromise<void>;
 
@@ -96,6 +96,8 @@ function closeQuietly(source: Operator): ValueOrPromise<void> {
 
 /** Calls `sink`, after formatting the batch's large JSON documents in time slices. */
 export function withJsonFormatted(batch: Batch, sink: BatchSink, yieldPoint: YieldPoint): ValueOrPromise<void> {
+  // A scan decodes large rows itself, so these have no large documents.
+  if (batch instanceof StoredBatch) return sink(batch);
   let documents: LargeJson[] | undefined;
   for (const column of batch.columns) {
     if (column.type.class !== 'json' || column.kind !== 'plain') continue;

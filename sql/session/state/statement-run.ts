@@ -73,6 +73,7 @@ export class StatementRun extends StatementEvaluation implements StatementContex
   lockedTables: readonly number[] | undefined;
   /** The column definitions have been sent to the client. */
   hasSentColumns = false;
+  acceptsStoredRows = false;
   /** The number of rows sent to the client. A restarted statement skips them. */
   sentRows = 0;
   /** The maximum number of rows to return. */

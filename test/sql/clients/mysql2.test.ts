@@ -249,3 +249,41 @@ test('accounts: passwords by caching_sha2_password and mysql_native_password, wr
     (e: MysqlError) => e.errno === 1045,
   );
 });
+
+test('rows that are sent without decoding equal those that are computed, in both protocols and any character set', async () => {
+  await connection.query(`CREATE TABLE sent (
+    code VARCHAR(9) COLLATE utf8mb4_bin PRIMARY KEY, n INT, body TEXT, old VARCHAR(9) CHARSET latin1, data BLOB, doc JSON,
+    price DECIMAL(12,3), made DATE, seen DATETIME(4), stamp TIMESTAMP NULL, KEY (n))`);
+  await connection.query(`INSERT INTO sent WITH RECURSIVE s (n) AS (SELECT 0 UNION ALL SELECT n + 1 FROM s WHERE n < 399)
+    SELECT CONCAT('é', n), n % 7, IF(n % 5, REPEAT('a你😀', n), NULL), IF(n % 3, 'ü', ''), UNHEX(REPEAT('FF00', n)), JSON_ARRAY(n),
+      (n - 20) * POW(3, n % 14) / 1000, '0999-12-31' + INTERVAL n DAY, '2024-02-29 23:59:58.0071' + INTERVAL n * 1001 SECOND,
+      '2024-03-01' + INTERVAL n HOUR FROM s`);
+  await connection.query("ALTER TABLE sent ADD later VARCHAR(9) DEFAULT 'défaut'");
+  const columns = ['later', 'body', 'code', 'body', 'old', 'data', 'doc', 'price', 'made', 'seen', 'stamp'];
+  const computed = columns.map((column) => (column === 'data' ? 'CONCAT(data)' : `CAST(${column} AS CHAR)`));
+  const asText = (rows: unknown): string[][] =>
+    (rows as unknown[][]).map((row) =>
+      row.map((value) => (Buffer.isBuffer(value) ? value.toString('hex') : String(value))),
+    );
+  for (const charset of ['utf8mb4', 'utf8', 'latin1']) {
+    const own = await createConnection({
+      uri: server.url,
+      database: 'clients',
+      charset,
+      dateStrings: true,
+      jsonStrings: true,
+    });
+    await own.query("SET time_zone = '+05:30'");
+    for (const rest of ['', 'WHERE n IN (1, 2) AND price > 0', 'WHERE n = 3 ORDER BY code DESC LIMIT 9, 30']) {
+      const select = (list: readonly string[]) => ({
+        sql: `SELECT ${list.join()} FROM sent ${rest === '' ? '' : 'FORCE INDEX (n)'} ${rest}`,
+        rowsAsArray: true,
+      });
+      const expected = asText((await own.query(select(computed)))[0]);
+      assert.ok(expected.length >= 30);
+      assert.deepEqual(asText((await own.query(select(columns)))[0]), expected, `${charset} ${rest}`);
+      assert.deepEqual(asText((await own.execute(select(columns)))[0]), expected, `${charset} ${rest}`);
+    }
+    await own.end();
+  }
+});

@@ -2,6 +2,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Key, type KeyRange, type KvPair, keyOf, SeededRandom } from '../../../base/index.ts';
 import { CachedEngine, type KvEngine, MemoryEngine, type WriteOperation } from '../../../tikv-lite/index.ts';
+import { BorrowedPairs } from '../../../tikv-lite/kv/borrowed-pairs.ts';
+import { keySetOf } from '../../../tikv-lite/kv/key-set.ts';
+import type { KvReader } from '../../../tikv-lite/kv/kv-engine.ts';
 import { fc } from '../../support/fast-check.ts';
 import { CrashableEngine } from '../kv/crashable-engine.ts';
 import { engineConformance, modelScan, put, readable, remove } from '../kv/engine-conformance.ts';
@@ -104,9 +107,12 @@ test('cached reads match a reference map under random writes, evictions and conc
             const page = engine.scan(range, step.limit, step.reverse);
             if (page instanceof Promise) checks.push(page.then((pairs) => assert.deepEqual(readable(pairs), expected)));
             else assert.deepEqual(readable(page), expected);
-            const known = engine.cache?.scanCached('', [range, range], 2 * step.limit);
+            const known = engine.cache?.borrowRanges('', [range, range], 2 * step.limit);
             const all = modelScan(model, range, Number.POSITIVE_INFINITY, false);
-            if (known !== undefined) assert.deepEqual(readable(known), [...all, ...all]);
+            if (known !== undefined)
+              assert.deepEqual(readable(known.pairs.toPairs()), known.ranges === 1 ? all : [...all, ...all]);
+            const borrowed = engine.cache?.borrowPage('', range, step.limit, step.reverse);
+            if (borrowed !== undefined) assert.deepEqual(readable(borrowed.toPairs()), expected);
             break;
           }
           case 'get': {
@@ -114,8 +120,9 @@ test('cached reads match a reference map under random writes, evictions and conc
             assert.equal(value === undefined ? undefined : Buffer.from(value).toString(), model.get(step.key as Key));
             const peeked = engine.cache?.peek(step.key as Key, true);
             assert.deepEqual(peeked, value);
-            const known = engine.cache?.getCached('', [step.key as Key]);
-            if (known !== undefined) assert.equal(known.length, value === undefined ? 0 : 1);
+            const known = borrowedPairs(engine, '', [step.key]);
+            if (known !== undefined)
+              assert.deepEqual(readable(known), readable(value ? [{ key: step.key as Key, value }] : []));
             break;
           }
           case 'answer':
@@ -175,15 +182,15 @@ test('a range that was read once is served from the cache in both directions, al
   assert.ok(!(backwards instanceof Promise));
   assert.equal(backwards[0]?.key, 'k000029');
   const parts = ['k000012', 'k000015', 'k000019'].map((start) => ({ start: keyOf(start), end: keyOf(`${start}9`) }));
-  const known = engine.scanCached('', parts, 10);
+  const known = engine.borrowRanges('', parts, 10)?.pairs.toPairs();
   assert.deepEqual(
     known?.map((pair) => pair.key),
     ['k000012', 'k000015', 'k0000155', 'k000019'],
   );
-  assert.equal(engine.scanCached('', parts, 3), undefined, 'more than were asked for');
-  assert.equal(engine.scanCached('', [range, { start: keyOf('k000040'), end: keyOf('k000050') }], 100), undefined);
+  assert.equal(engine.borrowRanges('', parts, 3)?.ranges, 2, 'the third range has more than were asked for');
+  assert.equal(engine.borrowRanges('', [range, { start: keyOf('k000040'), end: keyOf('k000050') }], 100)?.ranges, 1);
   assert.deepEqual(
-    engine.getCached('k0000', [keyOf('12'), keyOf('20'), keyOf('155')])?.map((pair) => pair.key),
+    borrowedPairs(engine, 'k0000', ['12', '20', '155'])?.map((pair) => pair.key),
     ['k000012', 'k0000155'],
   );
   assert.equal(engine.get(keyOf('k000020')), undefined, 'absence is known too');
@@ -280,3 +287,14 @@ test('a full cache admits few keys that are read once, but admits a key that is 
   assert.ok(keys.slice(-100).filter(isHit).length <= 10);
   assert.equal(Array.from({ length: 14 }, () => isHit(keys[0]!)).at(-1), true);
 });
+
+function borrowedPairs(
+  { cache }: Pick<KvReader, 'cache'>,
+  prefix: string,
+  suffixes: readonly string[],
+): KvPair[] | undefined {
+  const pairs = new BorrowedPairs(suffixes.length);
+  if (cache?.borrowKeys(prefix, keySetOf('', suffixes), pairs) !== true) return undefined;
+  pairs.dropAbsent();
+  return pairs.toPairs();
+}

@@ -14,7 +14,7 @@ function readable(pairs: readonly KvPair[] | undefined): readonly string[] | und
 }
 
 function scanned(reader: Reader): readonly string[] | undefined {
-  return readable(reader.scanCached?.(RANGES, 10));
+  return readable(reader.borrowRanges?.(RANGES, 10)?.pairs.toPairs());
 }
 
 /** Returns undefined if the batch get has to wait. */
@@ -39,7 +39,7 @@ test('several ranges or keys are read synchronously when they are cached', async
   await write(cluster, { b: undefined, d: '2' });
   const now = cluster.storage.snapshot(await cluster.now());
   assert.deepEqual(scanned(now), ['a=1', 'd=2', 'e=1']);
-  assert.equal(now.scanCached?.(RANGES, 2), undefined);
+  assert.equal(now.borrowRanges?.(RANGES, 2)?.ranges, 1);
   assert.deepEqual(gotAtOnce(now, 'ebca'), ['e=1', 'a=1']);
 });
 
@@ -56,12 +56,14 @@ test('a snapshot older than a cached write falls back to an ordinary read and ge
   );
 });
 
-test('after a transaction writes, its scans bypass the synchronous cache path, and its batch gets see the write', async () => {
+test('a transaction borrows only the ranges and keys that it has not written, and its batch gets see the write', async () => {
   const cluster = await warmCluster();
   const transaction = await cluster.begin();
   assert.deepEqual(scanned(transaction), ['a=1', 'b=1', 'e=1']);
   transaction.put(key('a'), bytes('own'));
   assert.equal(scanned(transaction), undefined);
+  assert.deepEqual(readable(transaction.borrowRanges?.(RANGES.toReversed(), 10)?.pairs.toPairs()), ['e=1']);
+  assert.equal(transaction.borrowKeys?.('', ['b', 'a']), undefined);
   assert.deepEqual(gotAtOnce(transaction, 'bea'), ['b=1', 'e=1', 'a=own']);
 });
 
@@ -81,10 +83,11 @@ test('keys with an in-flight commit are not read synchronously until the commit 
   assert.deepEqual(scanned(reader), ['a=1', 'b=1', 'e=2']);
 });
 
-test('a scan over several regions cannot be served synchronously from the cache, but a batch get can', async () => {
+test('cached ranges are read region by region, and cached keys of several regions at once', async () => {
   const cluster = await warmCluster(['d']);
   const reader = cluster.storage.snapshot(await cluster.now());
-  assert.equal(scanned(reader), undefined);
-  assert.deepEqual(readable(reader.scanCached?.(RANGES.slice(1), 10)), ['e=1']);
+  assert.deepEqual(scanned(reader), ['a=1', 'b=1']);
+  assert.deepEqual(readable(reader.borrowRanges?.(RANGES.slice(1), 10)?.pairs.toPairs()), ['e=1']);
+  assert.deepEqual(readable(reader.borrowKeys?.('', ['e', 'c', 'a', 'e'])?.toPairs()), ['e=1', 'a=1', 'e=1']);
   assert.deepEqual(gotAtOnce(reader, 'ae'), ['a=1', 'e=1']);
 });

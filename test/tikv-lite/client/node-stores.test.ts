@@ -37,7 +37,7 @@ test('reads use RPCs after the Raft leader moves to another process, and are loc
   await stores.moveLeader('a', 3);
   await stores.write(stores.client().storage, { a: '2' });
   const snapshot = storage.snapshot(await stores.now(storage));
-  assert.equal(snapshot.scanCached?.([{ start: keyOf('a'), end: keyOf('b') }], 10), undefined);
+  assert.equal(snapshot.borrowRanges?.([{ start: keyOf('a'), end: keyOf('b') }], 10), undefined);
   assert.equal(await stores.read(storage, 'a'), '2');
   assert.ok(wire.calls.has('get'));
   await stores.moveLeader('a', 1);

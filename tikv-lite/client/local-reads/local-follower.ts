@@ -7,7 +7,6 @@ import {
   isPromise,
   type Key,
   type KeyRange,
-  type KvPair,
   nextKey,
   type RegionId,
   type StoreId,
@@ -16,6 +15,8 @@ import {
   type ValueOrPromise,
   withTimeout,
 } from '../../../base/index.ts';
+import type { BorrowedPage, BorrowedPairs, BorrowedRanges } from '../../kv/borrowed-pairs.ts';
+import type { KeySet } from '../../kv/key-set.ts';
 import type { PackedPairs } from '../../kv/packed-pairs.ts';
 import type { PackedScanPage } from '../../mvcc/packed-page.ts';
 import type { ReadTs } from '../../mvcc/read.ts';
@@ -150,12 +151,17 @@ export class LocalFollower implements RegionCaller, RegionFastPaths {
     return this.#misses <= 1 && this.#options.clock.monotonicMs() - this.#usedAtMs <= IDLE_MS ? this : undefined;
   }
 
-  scanCached(ranges: readonly KeyRange[], at: ReadTs, limit: number): readonly KvPair[] | undefined {
-    return this.#replicaFor(at, () => ranges)?.scanCached(ranges, at, limit);
+  borrowRanges(ranges: readonly KeyRange[], at: ReadTs, limit: number): BorrowedRanges | undefined {
+    return this.#replicaFor(at, () => ranges)?.borrowRanges(ranges, at, limit);
   }
 
-  getCached(keys: readonly Key[], at: ReadTs): readonly KvPair[] | undefined {
-    return this.#replicaFor(at, () => keys.map(rangeOfKey))?.getCached(keys, at);
+  borrowPage(range: KeyRange, at: ReadTs, limit: number, reverse: boolean): BorrowedPage | undefined {
+    return this.#replicaFor(at, () => [range])?.borrowPage(range, at, limit, reverse);
+  }
+
+  borrowKeys(keys: KeySet, at: ReadTs, into: BorrowedPairs): boolean {
+    const ranges = (): KeyRange[] => keys.positions.map((i) => rangeOfKey((keys.prefix + keys.suffixes[i]!) as Key));
+    return this.#replicaFor(at, ranges)?.borrowKeys(keys, at, into) === true;
   }
 
   packCached(ranges: readonly KeyRange[], at: ReadTs, limit: number): PackedPairs | undefined {

@@ -101,7 +101,20 @@ export function binaryWriter(type: FieldType, encoder: TextEncoder): ValueWriter
   }
 }
 
-/** One binary row from row `row` of parallel value arrays; the NULL bitmap starts at bit 2. */
+/** Writes the header of a row, and returns the position of its NULL bitmap. */
+export function beginBinaryRow(out: PacketBuffer, columns: number): number {
+  out.u8(0);
+  const bitmap = out.position;
+  out.zeros((columns + 9) >> 3);
+  return bitmap;
+}
+
+/** The NULL bitmap starts at bit 2. */
+export function markBinaryNull(out: PacketBuffer, bitmap: number, column: number): void {
+  out.buffer[bitmap + ((column + 2) >> 3)]! |= 1 << ((column + 2) & 7);
+}
+
+/** One binary row from row `row` of parallel value arrays. */
 export function writeBinaryRow(
   out: PacketBuffer,
   writers: readonly ValueWriter[],
@@ -109,17 +122,11 @@ export function writeBinaryRow(
   row: number,
 ): void {
   out.begin();
-  out.u8(0);
-  const bitmap = out.position;
-  out.zeros((writers.length + 9) >> 3);
+  const bitmap = beginBinaryRow(out, writers.length);
   for (let i = 0; i < writers.length; i++) {
     const value = (columns[i] as readonly Datum[])[row];
-    if (value === null || value === undefined) {
-      const at = bitmap + ((i + 2) >> 3);
-      out.buffer[at] = (out.buffer[at] as number) | (1 << ((i + 2) & 7));
-    } else {
-      (writers[i] as ValueWriter)(out, value);
-    }
+    if (value === null || value === undefined) markBinaryNull(out, bitmap, i);
+    else (writers[i] as ValueWriter)(out, value);
   }
   out.end();
 }

@@ -6,8 +6,8 @@
  * `rows` returns a promise when the client applies backpressure.
  */
 
-import type { ValueOrPromise } from '../../../../base/index.ts';
-import type { Batch, Datum, SqlError, Vector } from '../../../../engine/index.ts';
+import { chain, type ValueOrPromise } from '../../../../base/index.ts';
+import { type Batch, type Datum, type SqlError, StoredBatch, type Vector } from '../../../../engine/index.ts';
 import type { OkResult, ResultColumn } from '../../../statement/result.ts';
 import { FLUSH_THRESHOLD_BYTES } from '../limits.ts';
 import type { EncodedRows, ResultWriter, RowFormat, SessionStateChange } from '../session-port.ts';
@@ -17,6 +17,7 @@ import { writeBinaryRow } from './binary-row.ts';
 import { type EncodedColumns, encodedColumns } from './encoded-columns.ts';
 import { messageBytes, type ResultCharset } from './result-charset.ts';
 import { stateChangeBytes } from './state-changes.ts';
+import { writeStoredRow } from './stored-row.ts';
 import { type ValueWriter, writeTextRow } from './text-row.ts';
 
 /** What the writer needs of its connection. */
@@ -101,6 +102,7 @@ export class PacketResultWriter implements ResultWriter {
       this.#output.out.packets(packets);
       return this.#output.out.position < FLUSH_THRESHOLD_BYTES ? undefined : this.#output.flush();
     }
+    if (batch instanceof StoredBatch) return chain(this.#writeRows(batch, 0, batch.length), () => batch.release());
     const vectors = this.#columnVectors;
     const { columns } = batch;
     // Setting a length is a call into V8's runtime.
@@ -109,12 +111,13 @@ export class PacketResultWriter implements ResultWriter {
     return this.#writeRows(vectors, 0, batch.length);
   }
 
-  #writeRows(vectors: readonly (readonly Datum[])[], from: number, length: number): ValueOrPromise<void> {
+  #writeRows(rows: readonly (readonly Datum[])[] | StoredBatch, from: number, length: number): ValueOrPromise<void> {
     const { out } = this.#output;
     const write = this.#format === 'text' ? writeTextRow : writeBinaryRow;
     for (let row = from; row < length; row++) {
       try {
-        write(out, this.#writers, vectors, row);
+        if (rows instanceof StoredBatch) writeStoredRow(out, this.#format, this.#writers, rows, row);
+        else write(out, this.#writers, rows, row);
       } catch (error) {
         // After a partial row, the client would never see the error packet and would wait forever.
         out.discardPacket();
@@ -122,7 +125,7 @@ export class PacketResultWriter implements ResultWriter {
       }
       if (out.position < FLUSH_THRESHOLD_BYTES) continue;
       const flushed = this.#output.flush();
-      if (flushed !== undefined) return flushed.then(() => this.#writeRows(vectors, row + 1, length));
+      if (flushed !== undefined) return flushed.then(() => this.#writeRows(rows, row + 1, length));
     }
     return undefined;
   }

@@ -6,7 +6,7 @@
  * and then write to `buffer` at `position` directly. Any call that grows the buffer may change both fields.
  */
 
-import { maxUtf8Bytes, writeUtf8 } from '../../../../base/index.ts';
+import { copyRange, maxUtf8Bytes, writeUtf8 } from '../../../../base/index.ts';
 import {
   MAX_FRAME_PAYLOAD,
   POOLED_BUFFER_BYTES,
@@ -227,6 +227,13 @@ export class PacketBuffer {
   lenencBytes(bytes: Uint8Array): void {
     this.lenencInt(bytes.length);
     this.bytes(bytes);
+  }
+
+  lenencRange(bytes: Uint8Array, start: number, end: number): void {
+    this.lenencInt(end - start);
+    this.ensureCapacity(end - start);
+    copyRange(bytes, start, end, this.buffer, this.position);
+    this.position += end - start;
   }
 
   /** Text as UTF-8 without a length. */
