@@ -252,7 +252,7 @@ function extendDistinctOn(request: OrderRequest, expressions: readonly Expressio
  * Returns the lookup of a join that finds at most one row per key. Only such a join is batched, because a batch reads all
  * its matches before it returns the first.
  */
-function uniqueLookup(plan: Join): KeyLookup | undefined {
+export function uniqueLookup(plan: Join): KeyLookup | undefined {
   const lookup = plan.right.kind === 'data-source' && plan.right.lock === undefined ? findLookup(plan) : undefined;
   return lookup?.path.isPoint === true && equiKeys(plan).left.length > 0 ? lookup : undefined;
 }

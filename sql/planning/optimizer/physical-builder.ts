@@ -14,6 +14,7 @@ import type { PhysicalPlan } from '../plan/physical-plan.ts';
 import { select } from '../plan/plan-builders.ts';
 import { addedColumns, firstSource, isPipeline, mapOwnExpressions } from '../plan/plan-walk.ts';
 import { estimateRows, rowGoalOf } from './cardinality.ts';
+import { limitBeforeJoins, sortBeforeJoins } from './late-joins.ts';
 import { minMaxRowsPlan } from './min-max.ts';
 import { withQueryRowFirst } from './nearest-join.ts';
 import { planNearestNeighborSearch } from './nearest-search.ts';
@@ -145,9 +146,10 @@ function buildLimit(plan: Limit, context: BuildContext): PhysicalPlan {
   const ordered =
     order.length > 0 || !isAlreadyStreaming(rows) ? chooseOrderedPlan(rows, order, rowGoalOf(plan)) : undefined;
   const takesFirst = order.length > 0 && plan.offset === undefined && plan.found !== 'all';
-  const child =
-    ordered?.build(context) ?? buildPhysical(takesFirst ? pushLimitIntoUnion(rows, order, plan.count) : rows, context);
-  if (ordered !== undefined || order.length === 0) return { kind: 'limit', columns: child.columns, child, ...limit };
+  const inOrder = ordered?.build(context) ?? sortBeforeJoins(rows, order, rowGoalOf(plan), context);
+  const child = inOrder ?? buildPhysical(takesFirst ? pushLimitIntoUnion(rows, order, plan.count) : rows, context);
+  if (inOrder !== undefined || order.length === 0)
+    return limitBeforeJoins({ kind: 'limit', columns: child.columns, child, ...limit }, context);
   const items = new ColumnResolver(child.columns, context.outer).order(order);
   return { kind: 'top-n', columns: child.columns, child, items, ...limit };
 }

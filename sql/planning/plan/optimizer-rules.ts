@@ -1,4 +1,4 @@
-/** The names of the logical optimizer rules, which `shoal_disabled_optimizer_rules` accepts. */
+/** The names of the optimizer rules, which `shoal_disabled_optimizer_rules` accepts. */
 
 export const OPTIMIZER_RULES = [
   'late_subqueries',
@@ -15,6 +15,10 @@ export const OPTIMIZER_RULES = [
   'subquery_lookups',
   'table_lookups',
   'early_evaluation',
+  'late_joins',
 ] as const;
 
 export type OptimizerRule = (typeof OPTIMIZER_RULES)[number];
+
+/** The rules that rewrite a logical plan. The other one is part of building the physical plan. */
+export type LogicalRule = Exclude<OptimizerRule, 'late_joins'>;

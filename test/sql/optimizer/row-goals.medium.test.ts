@@ -137,9 +137,9 @@ test('an ordered join looks unique keys up in batches, and keeps the order when 
   await checker.examines(100, page);
   const [analyzed] = await checker.rows(`EXPLAIN ANALYZE ${page}`);
   assert.match(analyzed ?? '', /lookup on b [^\\]* loops=1\)/);
-  const [limit, join] = [...(analyzed ?? '').matchAll(/(?:Limit|left join).*?cost=([\d.]+)/g)].map(([, cost]) =>
-    Number(cost),
-  );
+  // A limit stays above an inner join.
+  const plan = await checker.plan(page.replace('LEFT JOIN', 'STRAIGHT_JOIN'));
+  const [limit, join] = [...plan.matchAll(/(?:Limit|inner join).*?cost=([\d.]+)/g)].map(([, cost]) => Number(cost));
   assert.ok((limit ?? 0) * 10 < (join ?? 0), `the LIMIT costs ${limit}, and the whole join ${join}`);
   await checker.run('SET join_buffer_size = 128');
   await checker.agrees(page);

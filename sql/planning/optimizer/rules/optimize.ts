@@ -2,7 +2,7 @@
 
 import { columnOf, hasSameUids } from '../../plan/expressions.ts';
 import type { LogicalPlan } from '../../plan/logical-plan.ts';
-import type { OptimizerRule } from '../../plan/optimizer-rules.ts';
+import type { LogicalRule } from '../../plan/optimizer-rules.ts';
 import { keepColumns, project } from '../../plan/plan-builders.ts';
 import { ctesOf, hasSideEffects, mapChildren } from '../../plan/plan-walk.ts';
 import type { OptimizerContext } from '../optimizer-context.ts';
@@ -23,7 +23,7 @@ import { unnestSubqueries } from './unnest-subqueries.ts';
 /** Receives the plan after each rule. */
 export type RuleTrace = (rule: string, plan: LogicalPlan) => void;
 
-const RULES: Readonly<Record<OptimizerRule, (plan: LogicalPlan, context: OptimizerContext) => LogicalPlan>> = {
+const RULES: Readonly<Record<LogicalRule, (plan: LogicalPlan, context: OptimizerContext) => LogicalPlan>> = {
   late_subqueries: delaySubqueries,
   inline_shared_ctes: inlineSharedCtes,
   unnest_scalar_subqueries: unnestSubqueries,
@@ -40,7 +40,7 @@ const RULES: Readonly<Record<OptimizerRule, (plan: LogicalPlan, context: Optimiz
   loose_index_scan: markLooseScanGroups,
 };
 
-const MAIN_RULES: readonly OptimizerRule[] = [
+const MAIN_RULES: readonly LogicalRule[] = [
   'inline_ctes',
   'decorrelate',
   'predicate_pushdown',
@@ -59,7 +59,7 @@ const MAIN_RULES: readonly OptimizerRule[] = [
 ];
 
 function applyRules(
-  rules: readonly OptimizerRule[],
+  rules: readonly LogicalRule[],
   plan: LogicalPlan,
   context: OptimizerContext,
   trace?: RuleTrace,
