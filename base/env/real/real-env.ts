@@ -45,10 +45,24 @@ function coalesceTimerInterval(intervalMs: number): number {
   return delayMs < MIN_COALESCED_TIMER_MS ? delayMs + intervalMs : delayMs;
 }
 
+/** A call to the operating system's generator costs as much for a few bytes as for this many. */
+const RANDOM_POOL_BYTES = 2048;
+let randomPool: Uint8Array = new Uint8Array(0);
+
+/** Returns a copy, and clears the bytes in the pool, because they may become a secret. */
+function pooledRandomBytes(length: number): Uint8Array {
+  if (length > RANDOM_POOL_BYTES / 16) return randomBytes(length);
+  if (randomPool.length < length) randomPool = randomBytes(RANDOM_POOL_BYTES);
+  const bytes = Buffer.alloc(length);
+  bytes.set(randomPool.subarray(0, length));
+  randomPool = randomPool.fill(0, 0, length).subarray(length);
+  return bytes;
+}
+
 const realRandom: Random = {
   float: () => Math.random(),
   below: (bound: number) => (bound < 2 ** 47 ? randomInt(bound) : Math.floor(Math.random() * bound)),
-  bytes: (length: number) => randomBytes(length),
+  bytes: pooledRandomBytes,
 };
 
 /** The environment of a running server. */

@@ -3,6 +3,7 @@
  * granted on patterns. As in MySQL, only an account's most specific matching pattern applies.
  */
 
+import { memoized } from '../../../base/index.ts';
 import type { Account, Grant } from './account-store.ts';
 import { allPrivilegesAt, grantableDynamicPrivileges } from './grants.ts';
 import { ALL, GRANT_OPTION, withGrantOption } from './privilege-names.ts';
@@ -19,7 +20,15 @@ function privilegesOf(grant: Grant): string[] {
   return names;
 }
 
+/** Each login asks for the privileges of its account. A change replaces the account's list of grants. */
+const globalPrivilegesByGrants = new WeakMap<Account['grants'], Privileges>();
+
 export function globalPrivileges(accounts: readonly Account[]): Privileges {
+  if (accounts.length !== 1) return collectGlobalPrivileges(accounts);
+  return memoized(globalPrivilegesByGrants, accounts[0]!.grants, () => collectGlobalPrivileges(accounts));
+}
+
+function collectGlobalPrivileges(accounts: readonly Account[]): Privileges {
   const grants = accounts.flatMap((account) => account.grants).filter(({ schema }) => schema === '*');
   return new Set(grants.flatMap(privilegesOf));
 }

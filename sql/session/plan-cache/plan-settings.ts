@@ -68,18 +68,43 @@ export interface PlanSettings {
 
 /** The maximum number of distinct settings. Sessions that ask for evicted settings share no plans with earlier ones. */
 const MAX_INTERNED_SETTINGS = 4096;
+const MAX_RECENT_SETTINGS = 8;
 
 /** The inputs from which a session's settings are built. */
 export type SettingsSource = Omit<PlanSettings, 'id' | 'variables'> & {
   variable(name: string): TypedValue;
 };
 
+function hasSettings(source: SettingsSource, settings: PlanSettings): boolean {
+  const areFieldsEqual =
+    source.database === settings.database &&
+    source.countFoundRows === settings.countFoundRows &&
+    source.collationConnection === settings.collationConnection &&
+    source.prepared === settings.prepared &&
+    source.sessionBindings === settings.sessionBindings &&
+    source.globalBindings === settings.globalBindings;
+  return (
+    areFieldsEqual &&
+    PLAN_VARIABLES.every((name) => source.variable(name).value === settings.variables.get(name)?.value)
+  );
+}
+
 /** Interns equal settings across all sessions of a server. */
 export class PlanSettingsPool {
   readonly #internedSettings = new LruCache<string, PlanSettings>(MAX_INTERNED_SETTINGS);
+  /** Most sessions of a server use the same few settings, which are found here without building a key. */
+  readonly #recentSettings: PlanSettings[] = [];
   #lastId = 0;
 
   get(source: SettingsSource): PlanSettings {
+    const recent = this.#recentSettings.find((settings) => hasSettings(source, settings));
+    if (recent !== undefined) return recent;
+    const settings = this.#intern(source);
+    if (this.#recentSettings.unshift(settings) > MAX_RECENT_SETTINGS) this.#recentSettings.pop();
+    return settings;
+  }
+
+  #intern(source: SettingsSource): PlanSettings {
     const { variable, ...fields } = source;
     const variables = new Map<string, TypedValue>(PLAN_VARIABLES.map((name) => [name, variable(name)]));
     const values = [...variables.values()].map(({ value }) => String(value));

@@ -82,8 +82,6 @@ export class SessionState {
   longQueryMs = Number.POSITIVE_INFINITY;
   /** `tidb_replica_read` and `shoal_local_reads`. */
   reads: ReadOptions | undefined;
-  /** The binlog metadata that is attached to each change, or undefined if the binlog is disabled. */
-  changeNotes: ChangeMetadata | undefined;
   /** `binlog_rows_query_log_events`: the statement's text is logged too. */
   logsTexts = false;
   /** SET has given `collation_database` a value, which replaces that of the default database until the next USE. */
@@ -91,7 +89,9 @@ export class SessionState {
   readonly systemZone: TimeZone;
   readonly #shared: SharedState;
   #database: string | null;
-  #sqlModeText = '';
+  #sqlModeText: string | undefined;
+  /** Null until the first change after a `refresh`. Most sessions only read. */
+  #changeNotes: ChangeMetadata | undefined | null = null;
 
   constructor(variables: SessionVariables, database: string | null, systemZone: TimeZone, shared: SharedState) {
     this.variables = variables;
@@ -120,7 +120,7 @@ export class SessionState {
   /** Recomputes what is derived from variables. */
   refresh(): void {
     const text = this.variables.getByName('sql_mode') as string;
-    if (text !== this.#sqlModeText || text === '') {
+    if (text !== this.#sqlModeText) {
       this.#sqlModeText = text;
       this.sqlMode = parseSqlMode(text, versionIdOf(String(this.variables.getByName('version'))));
     }
@@ -140,10 +140,17 @@ export class SessionState {
       this.variables.getByName('tidb_replica_read') as string,
       this.variables.getByName('shoal_local_reads') === 1,
     );
-    this.changeNotes = changeMetadataOf(this.variables, this.#shared.kinds, this.clientCollation);
+    this.#changeNotes = null;
     this.logsTexts = this.variables.getByName('binlog_rows_query_log_events') === 1;
     if (this.variables.getByName('tidb_snapshot') === '') this.snapshot = undefined;
     this.planning.invalidate();
+  }
+
+  /** The binlog metadata that is attached to each change, or undefined if the binlog is disabled. */
+  get changeNotes(): ChangeMetadata | undefined {
+    if (this.#changeNotes === null)
+      this.#changeNotes = changeMetadataOf(this.variables, this.#shared.kinds, this.clientCollation);
+    return this.#changeNotes;
   }
 
   get minExaminedRows(): number {

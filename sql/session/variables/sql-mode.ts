@@ -1,5 +1,6 @@
 /** @@sql_mode: the list of modes, its combinations, and the flags the engine and the parser work with. */
 
+import { LruCache } from '../../../base/index.ts';
 import { type SqlError, type SqlMode, sqlErrors } from '../../../engine/index.ts';
 
 /** Modes by bit; the gaps are modes that MySQL dropped, kept because SET accepts the number. */
@@ -62,10 +63,24 @@ const REMOVED_MODES = new Set([
   'NOT_USED',
 ]);
 
+/** Applications set the same few modes in each new connection. */
+const MAX_CACHED_LISTS = 64;
+const MAX_CACHED_LIST_LENGTH = 1024;
+const canonicalLists = new LruCache<string, string>(MAX_CACHED_LISTS);
+const flagsOfLists = new LruCache<string, SqlMode>(MAX_CACHED_LISTS);
+
 /**
  * Returns the canonical list: known modes in bit order, with combinations expanded. Throws 1231 for an unknown mode.
  */
 export function normalizeSqlMode(text: string): string {
+  const known = canonicalLists.get(text);
+  if (known !== undefined) return known;
+  const list = canonicalListOf(text);
+  if (text.length <= MAX_CACHED_LIST_LENGTH) canonicalLists.set(text, list);
+  return list;
+}
+
+function canonicalListOf(text: string): string {
   const chosen = new Set<string>();
   for (const word of text.split(',')) {
     const mode = word.trim().toUpperCase();
@@ -100,6 +115,15 @@ export function sqlModeWarnings(text: string): readonly SqlError[] {
 
 /** Returns the flags of a canonical list. */
 export function parseSqlMode(text: string, versionId?: number): SqlMode {
+  let flags = flagsOfLists.get(text);
+  if (flags === undefined) {
+    flags = flagsOf(text);
+    if (text.length <= MAX_CACHED_LIST_LENGTH) flagsOfLists.set(text, flags);
+  }
+  return { ...flags, versionId };
+}
+
+function flagsOf(text: string): SqlMode {
   const modes = new Set(text.split(','));
   return {
     strict: modes.has('STRICT_TRANS_TABLES') || modes.has('STRICT_ALL_TABLES'),
@@ -119,6 +143,6 @@ export function parseSqlMode(text: string, versionId?: number): SqlMode {
     ignoreSpace: modes.has('IGNORE_SPACE'),
     realAsFloat: modes.has('REAL_AS_FLOAT'),
     timeTruncateFractional: modes.has('TIME_TRUNCATE_FRACTIONAL'),
-    versionId,
+    versionId: undefined,
   };
 }

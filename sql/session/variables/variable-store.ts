@@ -81,12 +81,13 @@ export class SessionVariables {
   generation = 0;
   readonly #globals: GlobalVariables;
   #values: Datum[];
-  readonly #computed: ReadonlyMap<string, ComputedVariable>;
+  /** By index; most are absent. */
+  readonly #computed = new Array<ComputedVariable>(DEFAULTS.length);
 
   constructor(globals: GlobalVariables, computed: ReadonlyMap<string, ComputedVariable>) {
     this.#globals = globals;
     this.#values = globals.copy();
-    this.#computed = computed;
+    for (const [name, read] of computed) this.#computed[requireVariable(name).index] = read;
   }
 
   /** The stored values, by the index of their variable. */
@@ -102,7 +103,7 @@ export class SessionVariables {
 
   /** Returns the session value, or the global value for a variable without session scope. */
   get(definition: VariableDefinition): Datum {
-    const computed = this.#computed.get(definition.name);
+    const computed = this.#computed[definition.index];
     if (computed !== undefined) return computed();
     return definition.hasSession ? (this.#values[definition.index] ?? null) : this.#globals.get(definition);
   }
@@ -110,7 +111,9 @@ export class SessionVariables {
   /** Returns the global values that differ from the defaults, and the session's values that differ from the global ones. */
   changes(): { readonly globals: VariableValues; readonly variables: VariableValues } {
     const [globals, own] = [this.#globals.current(), [...this.#values]];
-    for (const [name, read] of this.#computed) own[requireVariable(name).index] = read();
+    this.#computed.forEach((read, index) => {
+      own[index] = read();
+    });
     return { globals: differences(globals, DEFAULTS), variables: differences(own, globals) };
   }
 
