@@ -85,7 +85,7 @@ const SLOW_IN_CI = {
   regressions: 'simulation/fixed/regressions.slow',
   oldDirectories: 'upgrade/stored-',
 };
-const MANUAL_EXAMPLES = 'docs/sql-examples.medium';
+const MANUAL_EXAMPLES = ['docs/sql-examples.medium', 'docs/data-directory.medium'];
 
 export const CI = [
   { name: 'unit', command: ['npm', 'test'], minutes: 5, alone: true, testsManual: true },
@@ -118,8 +118,8 @@ export const CI = [
   ...Object.entries(CORPUS_STEPS_IN_CI).map(([mode, step]) =>
     files(`corpus-${mode}-sample`, 1, ['sql/cases'], { env: { ...CORPUS_MODES[mode], ...sample(step) } }),
   ),
-  files('manual-examples', 0.5, [MANUAL_EXAMPLES], { testsManual: true }),
-  files('medium', 12, ['--medium', ...except([MANUAL_EXAMPLES])], ALONE),
+  files('manual-examples', 0.5, MANUAL_EXAMPLES, { testsManual: true }),
+  files('medium', 12, ['--medium', ...except(MANUAL_EXAMPLES)], ALONE),
 ];
 
 export const RELEASE = [

@@ -4,8 +4,8 @@
  * Tests the package as users install it, from a tarball packed in a fresh clone. `npx shoal start` must serve SQL and
  * exit with its npx, and the manual's examples must work. Every other command is started once, and the package must be
  * small and free of unneeded files. The test uses the last commit, not the working tree. `--full` adds the checks that
- * need further builds or large downloads: an install from git, `npm run build`, the ORMs of the manual, Chromium, the
- * example application and Next.js.
+ * need further builds or large downloads: an install from git, `npm run build`, the ORMs of the manual, Chromium, Bun,
+ * Deno, the example application and Next.js.
  */
 
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
