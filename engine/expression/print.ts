@@ -4,6 +4,7 @@ import type { Datum } from '../types/datum.ts';
 import { Decimal } from '../types/decimal.ts';
 import type { FieldType } from '../types/field-type.ts';
 import { COMPARISONS } from './compare.ts';
+import type { EvaluationContext } from './evaluation-context.ts';
 import type { CallExpression, Expression } from './expression.ts';
 
 const INFIX_OPERATORS = new Set([
@@ -26,8 +27,13 @@ const INFIX_OPERATORS = new Set([
   'regexp',
 ]);
 
+/** Prints an expression for an error or a warning, with the literals that the plan cache has made parameters. */
+export function printInMessage({ parameters }: Pick<EvaluationContext, 'parameters'>, expression: Expression): string {
+  return printExpression(expression, true, parameters);
+}
+
 /** With `isWhole`, columns are fully qualified, as in error messages. */
-export function printExpression(expression: Expression, isWhole = false): string {
+export function printExpression(expression: Expression, isWhole = false, parameters?: readonly Datum[]): string {
   switch (expression.kind) {
     case 'column':
       if (isWhole && expression.source !== undefined) return expression.source;
@@ -35,17 +41,19 @@ export function printExpression(expression: Expression, isWhole = false): string
         .split('.')
         .map((part) => `\`${part}\``)
         .join('.');
-    case 'parameter':
-      return '?';
+    case 'parameter': {
+      const literal = expression.origin === undefined ? parameters?.[expression.index] : undefined;
+      return literal === undefined ? '?' : printValue(literal);
+    }
     case 'constant':
       return printValue(expression.value);
     case 'call':
-      return printCall(expression, isWhole);
+      return printCall(expression, isWhole, parameters);
   }
 }
 
-function printCall({ name, args, type }: CallExpression, isWhole: boolean): string {
-  const printed = args.map((arg) => printExpression(arg, isWhole));
+function printCall({ name, args, type }: CallExpression, isWhole: boolean, parameters?: readonly Datum[]): string {
+  const printed = args.map((arg) => printExpression(arg, isWhole, parameters));
   if (name === 'cast' || name === 'to decimal' || name === 'to charset') return printed[0]!;
   if (name === 'earliest timestamp' || name === 'latest timestamp') return printed[0]!;
   if (name === 'unary -') return `-(${printed[0]})`;

@@ -22,7 +22,7 @@ import { reportDataError, reportTruncated } from '../diagnostics.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
 import { type CallExpression, callOf, type Expression, isHexLiteral } from '../expression.ts';
 import { compareJson } from '../json/compare-json.ts';
-import { printExpression } from '../print.ts';
+import { printInMessage } from '../print.ts';
 import { NOT_FIXED_DECIMALS } from '../result-types.ts';
 import { jsonConverter, jsonNodeOf, jsonToDecimal, jsonToInt, jsonToReal } from './json-cast.ts';
 import {
@@ -182,7 +182,7 @@ function realToInt(source: Expression, unsigned: boolean): Converter {
   return (context, value) => {
     const real = value as number;
     if (real >= 2 ** 63 || real < -(2 ** 63)) {
-      if (isComputed) throw sqlErrors.dataOutOfRange('BIGINT', printExpression(source, true));
+      if (isComputed) throw sqlErrors.dataOutOfRange('BIGINT', printInMessage(context, source));
       if (warns) reportTruncated(context, 'INTEGER', valueFormatterOf(source.type)(real));
     }
     return intOfReal(real, unsigned);
@@ -195,7 +195,7 @@ function toReal(source: Expression, to: FieldType): Converter {
   return (context, value) => {
     const single = Math.fround(convert(context, value) as number);
     if (!Number.isFinite(single)) {
-      throw sqlErrors.dataOutOfRange('DOUBLE', `cast(${printExpression(source, true)} as float)`);
+      throw sqlErrors.dataOutOfRange('DOUBLE', `cast(${printInMessage(context, source)} as float)`);
     }
     return single;
   };

@@ -18,7 +18,7 @@ import type { EvaluationContext } from '../evaluation-context.ts';
 import type { CallExpression, Coercibility, Expression } from '../expression.ts';
 import { isDateAddOrSub, isTemporalAddOrSub } from '../functions/arithmetic-types.ts';
 import { isTextual } from '../functions/type-groups.ts';
-import { printExpression } from '../print.ts';
+import { printInMessage } from '../print.ts';
 import { byteLength, datetimeType, stringType, textLength, withNullable, yearType } from '../result-types.ts';
 import { codePointLength, takeCodePoints } from '../text/code-points.ts';
 import { type Converter, castDefinition, converter } from './cast.ts';
@@ -166,13 +166,13 @@ function decimalFitter(call: CallExpression): Converter {
   return (context, value) => {
     const rounded = (value as Decimal).round(scale);
     if (rounded.integerDigits <= precision - scale) return rounded;
-    reportDataError(context, sqlErrors.warnDataOutOfRange(printCast(call), 1));
+    reportDataError(context, sqlErrors.warnDataOutOfRange(printCast(context, call), 1));
     return Decimal.limit(precision, scale, rounded.sign < 0);
   };
 }
 
-function printCast(call: CallExpression): string {
-  return `cast(${printExpression(call.args[0]!, true)} as decimal(${call.type.length},${call.type.scale}))`;
+function printCast(context: EvaluationContext, call: CallExpression): string {
+  return `cast(${printInMessage(context, call.args[0]!)} as decimal(${call.type.length},${call.type.scale}))`;
 }
 
 function stringTruncator(type: FieldType): Converter {

@@ -20,8 +20,9 @@ import {
   type ResolveOptions,
 } from '../definition.ts';
 import { divisionByZero } from '../diagnostics.ts';
+import type { EvaluationContext } from '../evaluation-context.ts';
 import { type CallExpression, callOf, type Expression } from '../expression.ts';
-import { printExpression } from '../print.ts';
+import { printInMessage } from '../print.ts';
 import { asDouble, bigintType, binaryCollation, decimalType, textLength, withNullable } from '../result-types.ts';
 import {
   type ArithmeticOperator,
@@ -36,28 +37,29 @@ export function castNumeric(expression: Expression, to: NumericClass): Expressio
   return castTo(expression, to, binaryCollation);
 }
 
-function intOutOfRange(call: CallExpression): never {
-  throw sqlErrors.dataOutOfRange(call.type.unsigned ? 'BIGINT UNSIGNED' : 'BIGINT', printExpression(call, true));
+function intOutOfRange(context: EvaluationContext, call: CallExpression): never {
+  throw sqlErrors.dataOutOfRange(call.type.unsigned ? 'BIGINT UNSIGNED' : 'BIGINT', printInMessage(context, call));
 }
 
 /** Returns an exact result if it fits the call's integer type, and otherwise throws error 1690. */
-export function checkedInt(call: CallExpression, value: bigint): Int {
+export function checkedInt(context: EvaluationContext, call: CallExpression, value: bigint): Int {
   const unsigned = call.type.unsigned;
-  if (value > (unsigned ? UINT64_MAX : INT64_MAX) || value < (unsigned ? 0n : INT64_MIN)) return intOutOfRange(call);
+  if (value > (unsigned ? UINT64_MAX : INT64_MAX) || value < (unsigned ? 0n : INT64_MIN))
+    return intOutOfRange(context, call);
   return canonicalInt(value);
 }
 
-export function checkedReal(call: CallExpression, value: number): number {
-  if (!Number.isFinite(value)) throw sqlErrors.dataOutOfRange('DOUBLE', printExpression(call, true));
+export function checkedReal(context: EvaluationContext, call: CallExpression, value: number): number {
+  if (!Number.isFinite(value)) throw sqlErrors.dataOutOfRange('DOUBLE', printInMessage(context, call));
   return value;
 }
 
 /** The maximum number of integer digits in an intermediate result in MySQL. Columns hold fewer. */
 const MAX_INTERMEDIATE_DECIMAL_DIGITS = 81;
 
-function checkedDecimal(call: CallExpression, value: Decimal): Decimal {
+function checkedDecimal(context: EvaluationContext, call: CallExpression, value: Decimal): Decimal {
   if (typeof value.coefficient === 'bigint' && value.integerDigits > MAX_INTERMEDIATE_DECIMAL_DIGITS)
-    throw sqlErrors.dataOutOfRange('DECIMAL', printExpression(call, true));
+    throw sqlErrors.dataOutOfRange('DECIMAL', printInMessage(context, call));
   return value;
 }
 
@@ -94,13 +96,13 @@ interface Operation {
 /** Uses doubles while the result is a safe integer in the range of the type, and bigints otherwise. */
 function intOperation(call: CallExpression, { double, bigint }: Operation): BinaryScalar {
   const lowest = call.type.unsigned ? 0 : Number.MIN_SAFE_INTEGER;
-  return (_context, x: Int, y: Int) => {
+  return (context, x: Int, y: Int) => {
     if (typeof x === 'number' && typeof y === 'number') {
       // Adding 0 turns −0 into 0.
       const z = double(x, y) + 0;
       if (z <= Number.MAX_SAFE_INTEGER && z >= lowest) return z;
     }
-    return checkedInt(call, bigint(BigInt(x), BigInt(y)));
+    return checkedInt(context, call, bigint(BigInt(x), BigInt(y)));
   };
 }
 
@@ -108,11 +110,11 @@ function defineOperation(name: ArithmeticOperator, operation: Operation): Functi
   const { double, decimal } = operation;
   return defineArithmetic(name, (call) => {
     if (call.type.class === 'int') return intOperation(call, operation);
-    if (call.type.class === 'real') return (_context, x: number, y: number) => checkedReal(call, double(x, y));
+    if (call.type.class === 'real') return (context, x: number, y: number) => checkedReal(context, call, double(x, y));
     const scale = paddedScaleOf(call.type);
     const isRounded = !hasComputedScale(call) && call.args.some(hasComputedScale);
-    return (_context, x: Decimal, y: Decimal) => {
-      const z = checkedDecimal(call, decimal(x, y));
+    return (context, x: Decimal, y: Decimal) => {
+      const z = checkedDecimal(context, call, decimal(x, y));
       return z.scale < scale || isRounded ? z.round(scale) : z;
     };
   });
@@ -124,12 +126,12 @@ const times = defineOperation('*', { double: (x, y) => x * y, bigint: (x, y) => 
 
 const divide = defineArithmetic('/', (call) => {
   if (call.type.class === 'real') {
-    return (context, x: number, y: number) => (y === 0 ? divisionByZero(context) : checkedReal(call, x / y));
+    return (context, x: number, y: number) => (y === 0 ? divisionByZero(context) : checkedReal(context, call, x / y));
   }
   const increment = call.type.scale - precisionOf(call.args[0]!.type).scale;
   return (context, x: Decimal, y: Decimal) => {
     if (y.coefficient === 0) return divisionByZero(context);
-    return checkedDecimal(call, divideDecimals(x, y, call.type, Math.max(increment, 0)));
+    return checkedDecimal(context, call, divideDecimals(x, y, call.type, Math.max(increment, 0)));
   };
 });
 
@@ -171,14 +173,14 @@ const integerDivide = immutableBinary('div', {
         if (typeof x === 'number' && typeof y === 'number') {
           const quotient = Math.trunc(x / y) + 0;
           const exact = Math.abs(x) < 2 ** 52 ? quotient : (x - (x % y)) / y + 0;
-          return exact < 0 && call.type.unsigned ? intOutOfRange(call) : exact;
+          return exact < 0 && call.type.unsigned ? intOutOfRange(context, call) : exact;
         }
-        return checkedInt(call, BigInt(x) / BigInt(y));
+        return checkedInt(context, call, BigInt(x) / BigInt(y));
       };
     }
     return (context, x: Decimal, y: Decimal) => {
       const quotient = x.intDiv(y);
-      return quotient === undefined ? divisionByZero(context) : checkedInt(call, quotient);
+      return quotient === undefined ? divisionByZero(context) : checkedInt(context, call, quotient);
     };
   },
 });
@@ -214,7 +216,7 @@ const negate = immutableUnary('unary -', {
   bind: (call) => {
     switch (call.type.class) {
       case 'int':
-        return (_context, x: Int) => (typeof x === 'number' ? 0 - x : checkedInt(call, -x));
+        return (context, x: Int) => (typeof x === 'number' ? 0 - x : checkedInt(context, call, -x));
       case 'real':
         return (_context, x: number) => -x;
       default:

@@ -47,7 +47,7 @@ const abs = immutableUnary('abs', {
   },
   bind: (call) => {
     if (call.type.class === 'decimal') return (_context, x: Decimal) => x.abs();
-    return (_context, x: Int) => (typeof x === 'number' ? Math.abs(x) : x < 0n ? checkedInt(call, -x) : x);
+    return (context, x: Int) => (typeof x === 'number' ? Math.abs(x) : x < 0n ? checkedInt(context, call, -x) : x);
   },
 });
 
@@ -102,12 +102,18 @@ export function roundDouble(value: number, digits: number, truncate: boolean): n
   return (truncate ? Math.trunc(value / power) : roundHalfEven(value / power)) * power;
 }
 
-function roundInt(call: CallExpression, value: Int, digits: number, truncate: boolean): Int {
+function roundInt(
+  context: EvaluationContext,
+  call: CallExpression,
+  value: Int,
+  digits: number,
+  truncate: boolean,
+): Int {
   if (digits >= 0) return value;
   if (digits < -20) return 0;
   const decimal = Decimal.fromInt(value);
   const whole = (truncate ? decimal.truncate(digits) : decimal.round(digits)).toBigInt();
-  return checkedInt(call, whole);
+  return checkedInt(context, call, whole);
 }
 
 /** ROUND and TRUNCATE. */
@@ -146,23 +152,26 @@ function roundedType(
 function compileRounding(call: CallExpression, args: readonly CompiledNode[], truncate: boolean): CompiledNode {
   const traits = { type: call.type, pure: true };
   const operate = roundingOf(call, truncate);
-  if (args.length === 1) return vectorizeUnary(traits, args[0]!, (_context, x: Datum) => operate(x, 0));
+  if (args.length === 1) return vectorizeUnary(traits, args[0]!, (context, x: Datum) => operate(context, x, 0));
   const most = call.type.class === 'real' ? POWERS_OF_TEN.length : 100;
-  return vectorizeBinary(traits, args[0]!, args[1]!, (_context, x: Datum, digits: Int) => {
+  return vectorizeBinary(traits, args[0]!, args[1]!, (context, x: Datum, digits: Int) => {
     const limited = digits > most ? most : digits < -most ? -most : Number(digits);
-    return operate(x, limited);
+    return operate(context, x, limited);
   });
 }
 
-function roundingOf(call: CallExpression, truncate: boolean): (value: Datum, digits: number) => Datum {
+function roundingOf(
+  call: CallExpression,
+  truncate: boolean,
+): (context: EvaluationContext, value: Datum, digits: number) => Datum {
   switch (call.type.class) {
     case 'int':
-      return (value, digits) => roundInt(call, value as Int, digits, truncate);
+      return (context, value, digits) => roundInt(context, call, value as Int, digits, truncate);
     case 'real':
-      return (value, digits) => checkedReal(call, roundDouble(value as number, digits, truncate));
+      return (context, value, digits) => checkedReal(context, call, roundDouble(value as number, digits, truncate));
     default: {
       const { scale } = call.type;
-      return (value, digits) => {
+      return (_context, value, digits) => {
         const decimal = value as Decimal;
         const wanted = Math.min(digits, scale);
         const result = truncate ? decimal.truncate(wanted) : decimal.round(wanted);
@@ -192,7 +201,7 @@ function defineUnaryRealFunction(
     traits: IMMUTABLE,
     args: ['real'],
     result: doubleType(),
-    bind: (call) => (_context, x) => (isDomain(x) ? checkedReal(call, evaluate(x)) : null),
+    bind: (call) => (context, x) => (isDomain(x) ? checkedReal(context, call, evaluate(x)) : null),
   });
 }
 
@@ -237,7 +246,7 @@ function power(name: string) {
     traits: IMMUTABLE,
     args: ['real', 'real'],
     result: doubleType(),
-    bind: (call) => (_context, x, y) => checkedReal({ ...call, name: 'pow' }, correctlyRoundedPower(x, y)),
+    bind: (call) => (context, x, y) => checkedReal(context, { ...call, name: 'pow' }, correctlyRoundedPower(x, y)),
   });
 }
 

@@ -20,7 +20,7 @@ import { reportDataError, tooLongForPacket } from '../diagnostics.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
 import { callOf, type Expression, isAnyNullable } from '../expression.ts';
 import { GENERATES_VALUES, IMMUTABLE } from '../function-traits.ts';
-import { printExpression } from '../print.ts';
+import { printInMessage } from '../print.ts';
 import {
   bigintType,
   binaryCollation,
@@ -302,7 +302,7 @@ const inetNtoa = scalar({
   result: asciiResultType(31),
   bind: (call) => (context, value) => {
     if (value < 0 || value > 0xffffffff)
-      return reportInvalidAddress(context, 'integer', printExpression(call.args[0]!, true), 'inet_ntoa');
+      return reportInvalidAddress(context, 'integer', printInMessage(context, call.args[0]!), 'inet_ntoa');
     const number = Number(value);
     return [24, 16, 8, 0].map((shift) => (number >>> shift) & 255).join('.');
   },
