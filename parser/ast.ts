@@ -132,11 +132,13 @@ export interface BytesLiteral extends SourceSpan {
 
 export interface NullLiteral extends SourceSpan {
   readonly kind: 'null';
+  readonly slot: number;
 }
 
 export interface BooleanLiteral extends SourceSpan {
   readonly kind: 'boolean';
   readonly value: boolean;
+  readonly slot: number;
 }
 
 /** DATE'…', TIME'…', TIMESTAMP'…' and {d '…'}, {t '…'}, {ts '…'}; the value is not checked here. */

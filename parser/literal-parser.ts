@@ -82,9 +82,9 @@ export class LiteralParser extends TokenReader {
   }
 
   #parseKeywordLiteral(start: number): Literal | undefined {
-    if (this.accept('NULL')) return { kind: 'null', start, end: this.end };
-    if (this.accept('TRUE')) return { kind: 'boolean', value: true, start, end: this.end };
-    if (this.accept('FALSE')) return { kind: 'boolean', value: false, start, end: this.end };
+    if (this.accept('NULL')) return { kind: 'null', slot: this.slotAt(start), start, end: this.end };
+    if (this.accept('TRUE')) return { kind: 'boolean', value: true, slot: this.slotAt(start), start, end: this.end };
+    if (this.accept('FALSE')) return { kind: 'boolean', value: false, slot: this.slotAt(start), start, end: this.end };
     return undefined;
   }
 

@@ -1,19 +1,21 @@
 /**
  * Computes the plan cache key of a statement in one pass over its bytes, without parsing it. The result has three
  * parts:
- * - the *skeleton*: the text without comments other than hints, with each literal replaced by a byte for its kind;
+ * - the *skeleton*: the text without comments other than hints, with each literal replaced by a marker byte;
  * - the hash of the skeleton;
  * - the replaced literals, in numbered *slots*.
  *
  * This runs before every statement, so it allocates nothing except decoded values. Unrecognized syntax makes the
  * statement uncacheable.
  *
- * Literals that affect the plan (its *shape*) are not replaced. These are the literals in a select list (they name
- * result columns), in ORDER BY and GROUP BY (column positions), and in the arguments of functions and types (they
- * determine result types).
+ * The literals of ORDER BY, GROUP BY, WINDOW and RETURNING stay in the skeleton, because they are column positions or
+ * must match other expressions. NULL, TRUE and FALSE get a slot only where a value may be assigned.
  *
- * Invariant: for every slot, `parse` creates a literal node at the same offset. If the planner does not turn a slot
- * into a parameter, the plan depends on that literal, and the statement must not be cached.
+ * An IN list of literals of one kind is *padded* to a power of two with slots that repeat its last value and have no text,
+ * so that lists of similar lengths have one skeleton.
+ *
+ * If `parse` creates a literal node at the offset of a slot, the node has the slot's number. A plan holds only for the
+ * same text in each slot that the planner has not turned into a parameter.
  */
 
 import { binaryToText } from '../engine/index.ts';
@@ -26,8 +28,27 @@ const MAX_STATEMENT_BYTES = 65_536;
 const MAX_EXTRACTED_LITERALS = 2_048;
 const MAX_PARENTHESIS_DEPTH = 64;
 
-/** The kinds of literals. Each number is the byte that replaces such a literal in the skeleton. */
-export const LITERAL_KIND = { integer: 1, bigInteger: 2, decimal: 3, float: 4, string: 5 } as const;
+export const LITERAL_KIND = {
+  integer: 1,
+  bigInteger: 2,
+  decimal: 3,
+  float: 4,
+  string: 5,
+  null: 6,
+  boolean: 7,
+} as const;
+
+/** Replaces a literal in the skeleton. A statement with this byte outside of quotes is not cacheable. */
+const LITERAL_MARKER = 1;
+
+/** How the literals at one depth of parentheses are treated. */
+const REGION = {
+  values: 0,
+  /** Literals get slots, but the text between them stays as it is, because it may name a result column. */
+  selectList: 1,
+  /** Literals stay in the skeleton. */
+  shape: 2,
+} as const;
 
 const WORD_CHAR_CLASS = 1;
 const DIGIT_CHAR_CLASS = 2;
@@ -47,38 +68,40 @@ function buildCharacterClasses(): Uint8Array {
 /** The effect of a keyword on the literals that follow it. */
 const KEYWORD_EFFECT = {
   none: 0,
-  /** SELECT, RETURNING, ORDER, GROUP: a select list or ordinals follow, so literals are part of the shape. */
+  /** A region of `REGION.shape` begins. */
   shape: 1,
-  /** FROM, WHERE, LIMIT …: literals are parameters again. */
+  /** The region of a select list or of `shape` ends. */
   values: 2,
-  /** DATE, TIME, TIMESTAMP, ESCAPE: a string that follows is part of the shape. */
+  /** A string that follows stays in the skeleton. */
   keepNext: 3,
-  /** IN, VALUES, AND …: a parenthesis that follows is not a function call. */
-  grouping: 4,
+  select: 4,
   /** Statements that must not be cached by their skeleton. */
   refuse: 5,
+  in: 6,
+  null: 7,
+  boolean: 8,
 } as const;
 
 const KEYWORDS_BY_EFFECT: readonly (readonly [number, string])[] = [
-  [KEYWORD_EFFECT.shape, 'SELECT ORDER GROUP WINDOW RETURNING'],
+  [KEYWORD_EFFECT.shape, 'ORDER GROUP WINDOW RETURNING'],
   [KEYWORD_EFFECT.values, 'FROM WHERE LIMIT HAVING ON SET'],
   [KEYWORD_EFFECT.keepNext, 'DATE TIME TIMESTAMP ESCAPE'],
-  [
-    KEYWORD_EFFECT.grouping,
-    'IN VALUES VALUE AND OR XOR NOT BETWEEN LIKE DISTINCT ANY SOME ALL EXISTS JOIN BY WHEN THEN ELSE CASE DIV AS ROW ' +
-      'USING UNION EXCEPT INTERSECT TABLE REGEXP RLIKE IS OFFSET',
-  ],
+  [KEYWORD_EFFECT.select, 'SELECT'],
   [KEYWORD_EFFECT.refuse, 'OUTFILE DUMPFILE PROCEDURE'],
+  [KEYWORD_EFFECT.in, 'IN'],
+  [KEYWORD_EFFECT.null, 'NULL'],
+  [KEYWORD_EFFECT.boolean, 'TRUE FALSE'],
 ];
 
 /** The kind of the previous token. */
 const PREVIOUS_TOKEN_KIND = {
   anything: 0,
-  /** A name, which makes a following parenthesis a function call. */
-  name: 1,
+  /** A parenthesis, a comma or an equals sign, after which a value may be assigned. */
+  beforeValue: 1,
   string: 2,
-  /** An operator or keyword whose literal is part of the shape. */
+  /** An operator or keyword whose literal stays in the skeleton. */
   keeper: 3,
+  in: 4,
 } as const;
 
 const KEYWORD_TABLE_SIZE = 512;
@@ -106,10 +129,14 @@ export interface ExtractedLiterals {
   /** `LITERAL_KIND` kinds. */
   readonly kinds: Uint8Array;
   /**
-   * Returns the value: a number or bigint for an integer, the text of a decimal, a number for a float, or a string.
-   * Returns undefined for invalid UTF-8 or an overflowing float, and the statement then bypasses the cache.
+   * Returns the value of a slot that is not padding: a number or bigint for an integer, the text of a decimal, a number
+   * for a float, or a string. Returns undefined for invalid UTF-8 or an overflowing float, and the statement then
+   * bypasses the cache.
    */
-  value(slot: number): number | bigint | string | undefined;
+  value(slot: number): number | bigint | string | null | undefined;
+  /** Returns the literal as it was written, with one character for each byte. It is empty for padding. */
+  text(slot: number): string;
+  hasText(slot: number, text: string): boolean;
 }
 
 /** A statement's cache key. Valid until the normaliser's next run. */
@@ -136,8 +163,8 @@ export class Normalizer implements NormalizedStatement, ExtractedLiterals {
   readonly ends = new Uint32Array(MAX_EXTRACTED_LITERALS);
   readonly kinds = new Uint8Array(MAX_EXTRACTED_LITERALS);
   readonly #normalizedBytes = new Uint8Array(MAX_STATEMENT_BYTES);
-  readonly #keepLiteralsDefaultByDepth = new Uint8Array(MAX_PARENTHESIS_DEPTH);
-  readonly #keepLiteralsByDepth = new Uint8Array(MAX_PARENTHESIS_DEPTH);
+  readonly #outerRegionByDepth = new Uint8Array(MAX_PARENTHESIS_DEPTH);
+  readonly #regionByDepth = new Uint8Array(MAX_PARENTHESIS_DEPTH);
   #normalizedLength = 0;
   #parenthesisDepth = 0;
   /** The kind of the previous token, from `PREVIOUS_TOKEN_KIND`. */
@@ -177,9 +204,22 @@ export class Normalizer implements NormalizedStatement, ExtractedLiterals {
     return this.#normalizedBytes.slice(0, this.#normalizedLength);
   }
 
-  value(slot: number): number | bigint | string | undefined {
+  text(slot: number): string {
+    return latin1(this.#bytes, this.starts[slot]!, this.ends[slot]!);
+  }
+
+  hasText(slot: number, text: string): boolean {
+    const start = this.starts[slot]!;
+    if (this.ends[slot]! - start !== text.length) return false;
+    for (let i = 0; i < text.length; i++) if (this.#bytes[start + i] !== text.charCodeAt(i)) return false;
+    return true;
+  }
+
+  value(slot: number): number | bigint | string | null | undefined {
     const kind = this.kinds[slot];
-    const text = latin1(this.#bytes, this.starts[slot]!, this.ends[slot]!);
+    if (kind === LITERAL_KIND.null) return null;
+    if (kind === LITERAL_KIND.boolean) return this.ends[slot]! - this.starts[slot]! === 'TRUE'.length ? 1 : 0;
+    const text = this.text(slot);
     if (kind === LITERAL_KIND.integer || kind === LITERAL_KIND.bigInteger) return integerValue(text);
     if (kind === LITERAL_KIND.decimal) return text;
     if (kind === LITERAL_KIND.float) return Number.isFinite(Number(text)) ? Number(text) : undefined;
@@ -210,43 +250,77 @@ export class Normalizer implements NormalizedStatement, ExtractedLiterals {
     const skeleton = this.#normalizedBytes;
     let at = from;
     let out = 0;
-    let hash1 = 0x811c9dc5;
-    let hash2 = 0;
     this.#parenthesisDepth = 0;
-    this.#keepLiteralsByDepth[0] = 0;
-    this.#keepLiteralsDefaultByDepth[0] = 0;
+    this.#regionByDepth[0] = REGION.values;
+    this.#outerRegionByDepth[0] = REGION.values;
     this.#previousToken = PREVIOUS_TOKEN_KIND.anything;
     this.end = length;
     this.next = length;
     while (at < length) {
+      const byte = bytes[at]!;
+      const firstSlot = this.count;
+      const listEnd = byte === 0x28 && this.#previousToken === PREVIOUS_TOKEN_KIND.in ? this.#scanList(at) : 0;
+      if (listEnd > 0) {
+        skeleton[out++] = 0x28;
+        for (let slot = firstSlot; slot < this.count; slot++) skeleton[out++] = LITERAL_MARKER;
+        skeleton[out++] = 0x29;
+        at = listEnd;
+        continue;
+      }
       this.#scannedLiteralKind = 0;
-      const end = this.#scanToken(at, bytes[at]!);
+      const end = this.#scanToken(at, byte);
       if (end < 0) return false;
       if (end === at) {
         this.end = at;
-        this.next = at + 1;
-        while (this.next < length && CHARACTER_CLASSES[bytes[this.next]!]! & SPACE_CHAR_CLASS) this.next++;
+        this.next = this.#afterSpaces(at + 1);
         break;
       }
-      const mark = this.#scannedLiteralKind;
-      if (mark > 0) {
-        if (!this.#recordLiteral(mark, at, end)) return false;
-        skeleton[out++] = mark;
-        hash1 = Math.imul(hash1 ^ mark, 0x01000193);
-        hash2 = (Math.imul(hash2, 31) + mark) | 0;
-      } else if (mark === 0) {
-        for (let i = at; i < end; i++) {
-          const copied = bytes[i]!;
-          skeleton[out++] = copied;
-          hash1 = Math.imul(hash1 ^ copied, 0x01000193);
-          hash2 = (Math.imul(hash2, 31) + copied) | 0;
-        }
-      }
+      const kind = this.#scannedLiteralKind;
+      if (kind > 0) {
+        if (!this.#recordLiteral(kind, at, end)) return false;
+        skeleton[out++] = LITERAL_MARKER;
+      } else if (kind === 0) for (let i = at; i < end; i++) skeleton[out++] = bytes[i]!;
       at = end;
     }
     this.#normalizedLength = out;
-    this.hash = (hash1 >>> 0) + (hash2 & 0x1f_ffff) * 0x1_0000_0000;
+    this.hash = hashOf(skeleton, out);
     return this.#parenthesisDepth === 0;
+  }
+
+  /**
+   * Reads a list of two or more literals of one kind, from the parenthesis at `at`, and pads it. Returns its end, or 0 for
+   * any other list.
+   */
+  #scanList(at: number): number {
+    if (this.#regionByDepth[this.#parenthesisDepth] !== REGION.values) return 0;
+    const bytes = this.#bytes;
+    const first = this.count;
+    let next = at;
+    do {
+      const start = this.#afterSpaces(next + 1);
+      const isString = bytes[start] === 0x27;
+      if (isString) this.#tokenEnd = this.#quotedTokenEnd(start, 0x27);
+      const isNumber = CHARACTER_CLASSES[bytes[start]!]! & DIGIT_CHAR_CLASS;
+      const kind = isString ? LITERAL_KIND.string : isNumber ? this.#scanNumber(start) : 0;
+      const isLikeFirst = kind > 0 && this.#tokenEnd > 0 && (this.count === first || kind === this.kinds[first]);
+      next = isLikeFirst && this.#recordLiteral(kind, start, this.#tokenEnd) ? this.#afterSpaces(this.#tokenEnd) : at;
+    } while (bytes[next] === 0x2c);
+    const length = this.count - first;
+    const padded = first + 2 ** (32 - Math.clz32(length - 1));
+    if (bytes[next] !== 0x29 || length < 2 || padded > MAX_EXTRACTED_LITERALS) {
+      this.count = first;
+      return 0;
+    }
+    while (this.count < padded) this.#recordLiteral(this.kinds[first]!, next, next);
+    this.#previousToken = PREVIOUS_TOKEN_KIND.anything;
+    return next + 1;
+  }
+
+  #afterSpaces(at: number): number {
+    const bytes = this.#bytes;
+    let end = at;
+    while (end < bytes.length && CHARACTER_CLASSES[bytes[end]!]! & SPACE_CHAR_CLASS) end++;
+    return end;
   }
 
   /**
@@ -256,11 +330,7 @@ export class Normalizer implements NormalizedStatement, ExtractedLiterals {
   #scanToken(at: number, byte: number): number {
     const bytes = this.#bytes;
     const byteClass = CHARACTER_CLASSES[byte]!;
-    if (byteClass & SPACE_CHAR_CLASS) {
-      let end = at + 1;
-      while (CHARACTER_CLASSES[bytes[end]!]! & SPACE_CHAR_CLASS) end++;
-      return end;
-    }
+    if (byteClass & SPACE_CHAR_CLASS) return this.#afterSpaces(at + 1);
     if (byteClass & DIGIT_CHAR_CLASS || (byte === 0x2e && CHARACTER_CLASSES[bytes[at + 1]!]! & DIGIT_CHAR_CLASS)) {
       this.#scannedLiteralKind = this.#scanNumber(at);
       return this.#finishLiteral(PREVIOUS_TOKEN_KIND.anything);
@@ -271,7 +341,7 @@ export class Normalizer implements NormalizedStatement, ExtractedLiterals {
       case 0x22:
         return this.#scanStringLiteral(at, byte);
       case 0x60:
-        this.#previousToken = PREVIOUS_TOKEN_KIND.name;
+        this.#previousToken = PREVIOUS_TOKEN_KIND.anything;
         return this.#quotedTokenEnd(at, byte);
       case 0x28:
         return this.#openParenthesis(at);
@@ -287,10 +357,10 @@ export class Normalizer implements NormalizedStatement, ExtractedLiterals {
     }
   }
 
-  /** Finishes a literal token. It is copied to the skeleton if it is part of the shape. */
+  /** Finishes a literal token, which either gets a slot or is copied to the skeleton. */
   #finishLiteral(before: number): number {
-    if (this.#keepLiteralsByDepth[this.#parenthesisDepth] === 1 || this.#previousToken === PREVIOUS_TOKEN_KIND.keeper)
-      this.#scannedLiteralKind = 0;
+    const isKept = this.#regionByDepth[this.#parenthesisDepth] === REGION.shape;
+    if (isKept || this.#previousToken === PREVIOUS_TOKEN_KIND.keeper) this.#scannedLiteralKind = 0;
     this.#previousToken = before;
     return this.#tokenEnd;
   }
@@ -300,24 +370,32 @@ export class Normalizer implements NormalizedStatement, ExtractedLiterals {
     const end = this.#tokenEnd;
     if (this.#bytes[end] === 0x27 && isLiteralPrefix(byte, end - at)) return -1;
     if (byte === 0x5f && this.#stringFollows(end)) return -1;
+    const depth = this.#parenthesisDepth;
+    const mayBeAssigned = this.#previousToken === PREVIOUS_TOKEN_KIND.beforeValue;
     this.#previousToken = PREVIOUS_TOKEN_KIND.anything;
     switch (action) {
       case KEYWORD_EFFECT.shape:
-        this.#keepLiteralsByDepth[this.#parenthesisDepth] = 1;
+        this.#regionByDepth[depth] = REGION.shape;
+        return end;
+      case KEYWORD_EFFECT.select:
+        this.#regionByDepth[depth] = Math.max(REGION.selectList, this.#outerRegionByDepth[depth]!);
         return end;
       case KEYWORD_EFFECT.values:
-        this.#keepLiteralsByDepth[this.#parenthesisDepth] = this.#keepLiteralsDefaultByDepth[this.#parenthesisDepth]!;
-        return end;
-      case KEYWORD_EFFECT.grouping:
+        this.#regionByDepth[depth] = this.#outerRegionByDepth[depth]!;
         return end;
       case KEYWORD_EFFECT.keepNext:
-        this.#previousToken = this.#stringFollows(end) ? PREVIOUS_TOKEN_KIND.keeper : PREVIOUS_TOKEN_KIND.name;
+        if (this.#stringFollows(end)) this.#previousToken = PREVIOUS_TOKEN_KIND.keeper;
         return end;
-      case KEYWORD_EFFECT.refuse:
-        return -1;
+      case KEYWORD_EFFECT.in:
+        this.#previousToken = PREVIOUS_TOKEN_KIND.in;
+        return end;
+      case KEYWORD_EFFECT.null:
+      case KEYWORD_EFFECT.boolean:
+        if (mayBeAssigned && this.#regionByDepth[depth] === REGION.values)
+          this.#scannedLiteralKind = action === KEYWORD_EFFECT.null ? LITERAL_KIND.null : LITERAL_KIND.boolean;
+        return end;
       default:
-        this.#previousToken = PREVIOUS_TOKEN_KIND.name;
-        return end;
+        return action === KEYWORD_EFFECT.refuse ? -1 : end;
     }
   }
 
@@ -325,7 +403,7 @@ export class Normalizer implements NormalizedStatement, ExtractedLiterals {
   #scanStringLiteral(at: number, quote: number): number {
     const end = this.#quotedTokenEnd(at, quote);
     if (quote === 0x22 && this.#mode!.ansiQuotes) {
-      this.#previousToken = PREVIOUS_TOKEN_KIND.name;
+      this.#previousToken = PREVIOUS_TOKEN_KIND.anything;
       return end;
     }
     if (end < 0 || this.#previousToken === PREVIOUS_TOKEN_KIND.string) return -1;
@@ -334,14 +412,12 @@ export class Normalizer implements NormalizedStatement, ExtractedLiterals {
     return this.#finishLiteral(PREVIOUS_TOKEN_KIND.string);
   }
 
-  /** Opens a parenthesis. After a name it is a function call, so everything inside is part of the shape. */
   #openParenthesis(at: number): number {
-    const outer = this.#keepLiteralsByDepth[this.#parenthesisDepth]!;
+    const outer = this.#regionByDepth[this.#parenthesisDepth]!;
     if (++this.#parenthesisDepth >= MAX_PARENTHESIS_DEPTH) return -1;
-    const inShape = outer === 1 || this.#previousToken === PREVIOUS_TOKEN_KIND.name ? 1 : 0;
-    this.#keepLiteralsByDepth[this.#parenthesisDepth] = inShape;
-    this.#keepLiteralsDefaultByDepth[this.#parenthesisDepth] = inShape;
-    this.#previousToken = PREVIOUS_TOKEN_KIND.anything;
+    this.#regionByDepth[this.#parenthesisDepth] = outer;
+    this.#outerRegionByDepth[this.#parenthesisDepth] = outer;
+    this.#previousToken = PREVIOUS_TOKEN_KIND.beforeValue;
     return at + 1;
   }
 
@@ -349,7 +425,7 @@ export class Normalizer implements NormalizedStatement, ExtractedLiterals {
     const bytes = this.#bytes;
     let end = at + 1;
     while (CHARACTER_CLASSES[bytes[end]!]! & WORD_CHAR_CLASS) end++;
-    this.#previousToken = PREVIOUS_TOKEN_KIND.name;
+    this.#previousToken = PREVIOUS_TOKEN_KIND.anything;
     return end;
   }
 
@@ -366,8 +442,9 @@ export class Normalizer implements NormalizedStatement, ExtractedLiterals {
       this.#scannedLiteralKind = isHint ? 0 : -1;
       return comment;
     }
-    if (byte === 0x40 && (next === 0x27 || next === 0x22)) return -1;
-    this.#previousToken = PREVIOUS_TOKEN_KIND.anything;
+    if (byte === LITERAL_MARKER || (byte === 0x40 && (next === 0x27 || next === 0x22))) return -1;
+    const mayPrecedeValue = byte === 0x2c || byte === 0x3d;
+    this.#previousToken = mayPrecedeValue ? PREVIOUS_TOKEN_KIND.beforeValue : PREVIOUS_TOKEN_KIND.anything;
     return at + 1;
   }
 
@@ -440,8 +517,7 @@ export class Normalizer implements NormalizedStatement, ExtractedLiterals {
   /** Returns whether the next token after `at` is a string, hex or bit literal. */
   #stringFollows(at: number): boolean {
     const bytes = this.#bytes;
-    let next = at;
-    while (CHARACTER_CLASSES[bytes[next]!]! & SPACE_CHAR_CLASS) next++;
+    const next = this.#afterSpaces(at);
     const byte = bytes[next];
     return (
       byte === 0x27 ||
@@ -483,6 +559,16 @@ export class Normalizer implements NormalizedStatement, ExtractedLiterals {
 }
 
 const EMPTY = new Uint8Array(0);
+
+function hashOf(bytes: Uint8Array, length: number): number {
+  let low = 0x811c9dc5;
+  let high = 0;
+  for (let i = 0; i < length; i++) {
+    low = Math.imul(low ^ bytes[i]!, 0x01000193);
+    high = (Math.imul(high, 31) + bytes[i]!) | 0;
+  }
+  return (low >>> 0) + (high & 0x1f_ffff) * 0x1_0000_0000;
+}
 
 /** Returns whether a word is the prefix of x'…', b'…' or n'…'. */
 function isLiteralPrefix(byte: number, length: number): boolean {

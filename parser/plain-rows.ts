@@ -248,11 +248,11 @@ class RowReader {
     const word = this.#source.slice(start, end).toLowerCase();
     switch (word) {
       case 'null':
-        into?.push({ kind: 'null', start, end });
+        into?.push({ kind: 'null', slot: -1, start, end });
         return end;
       case 'true':
       case 'false':
-        into?.push({ kind: 'boolean', value: word === 'true', start, end });
+        into?.push({ kind: 'boolean', value: word === 'true', slot: -1, start, end });
         return end;
       case 'default':
         into?.push({ kind: 'default', column: undefined, start, end });

@@ -113,6 +113,7 @@ export const CI = [
     INSTALLS,
   ),
   script('fuzz-columns', 1, 'fuzz diff --columns --statements 1000 --seed 1', INSTALLS),
+  script('fuzz-cache', 1, 'fuzz cache --statements 3000 --seed 1'),
   script('equivalence', 2, 'fuzz equivalence --statements 2500 --seed 2'),
   script('chaos', 1.5, 'test:chaos --rounds 15 --seed 20'),
   ...Object.entries(CORPUS_STEPS_IN_CI).map(([mode, step]) =>
@@ -141,6 +142,7 @@ export const RELEASE = [
   corpus('prepared', 1),
   timed('copies-long', 2, 'test:ecosystem copies'),
   timed('equivalence-long', 2, 'fuzz equivalence'),
+  timed('fuzz-cache-nodes', 1, 'fuzz cache --nodes'),
   timed('fuzz-long', 2, 'fuzz diff', INSTALLS),
   timed('isolation-random', 2, 'test:isolation random'),
   script('orm', 3, 'test:ecosystem orm'),

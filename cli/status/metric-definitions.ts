@@ -66,6 +66,17 @@ export const METRICS = {
   ),
   shoal_sql_connections_accepted: gauge(SQL_COMMANDS, 'Client connections accepted since the process started.'),
   shoal_sql_query_seconds: histogram(SQL_COMMANDS, 'Query latency, from receiving a query to sending its result.'),
+  shoal_sql_plan_cache_hits: labeledCounter(
+    'form',
+    SQL_COMMANDS,
+    'Statements that ran with a cached plan, by form: `text` or `prepared`.',
+  ),
+  shoal_sql_plan_cache_misses: labeledCounter(
+    'reason',
+    SQL_COMMANDS,
+    'Statements that were planned, by reason: `new`, `literals`, `selectivity`, `statistics`, `schema` or `uncacheable`.',
+  ),
+  shoal_sql_plan_cache_bytes: gauge(SQL_COMMANDS, 'The estimated size of the cached plans of text statements.'),
   shoal_sql_errors: labeledCounter('errno', SQL_COMMANDS, 'Errors returned to clients, by MySQL error number.'),
   shoal_txn_locks: gauge(['start'], 'Locks currently held by transactions.'),
   shoal_txn_waiting: gauge(['start'], 'Transactions that are waiting for a lock.'),

@@ -12,7 +12,7 @@ import { exportMetric, exportMetrics } from './metric-definitions.ts';
 
 export function registerSqlMetrics(metrics: Metrics, sql: SqlLayer, server: MySqlServer): void {
   const { offload, columnar } = sql;
-  const { branches, resources, clockHistory } = sql.context;
+  const { branches, resources, clockHistory, planCacheCounts, sharedPlans } = sql.context;
   exportMetrics(metrics, {
     shoal_sql_connections: () => server.connectionCount,
     shoal_sql_connection_limit: () => server.connectionLimit,
@@ -24,6 +24,9 @@ export function registerSqlMetrics(metrics: Metrics, sql: SqlLayer, server: MySq
       counts: server.figures.counts,
       sum: server.figures.totalMs / 1000,
     }),
+    shoal_sql_plan_cache_hits: () => new Map(Object.entries(planCacheCounts.hits)),
+    shoal_sql_plan_cache_misses: () => planCacheCounts.misses,
+    shoal_sql_plan_cache_bytes: () => sharedPlans.sizeBytes,
     shoal_sql_errors: () => server.figures.errors,
     shoal_resource_group_units: () => new Map(resources.runtimes().map(({ name, units }) => [name, units])),
     shoal_resource_group_cpu_seconds: () =>

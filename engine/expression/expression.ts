@@ -57,6 +57,8 @@ export interface ParameterExpression {
   readonly origin?: 'marker' | 'subquery' | undefined;
   /** The placeholder stands for a variable of a stored program, which has a declared type. */
   readonly isVariable?: boolean | undefined;
+  /** The value is assigned to a column, and may be any literal except a float. `type` holds only if it is a string. */
+  readonly isAnyLiteral?: boolean | undefined;
   /** The value comes from a subquery that the statement must run first, each time that it assigns the value. */
   readonly isPerRow?: boolean | undefined;
   /** The value comes from a subquery whose error, if any, is raised when the value is read. */

@@ -19,6 +19,7 @@ import type {
 } from '../../engine/index.ts';
 import type { Reader, Transaction } from '../../tikv-lite/index.ts';
 import type { ChangeMetadata } from './binlog-metadata.ts';
+import type { LiteralUse } from './literal-slots.ts';
 import type { ProgramInfo } from './program-info.ts';
 import type { ReplicatedStep } from './replica-progress.ts';
 import type { PrivilegeRequirement } from './required-privileges.ts';
@@ -211,8 +212,10 @@ export interface ExecutablePlan {
   readonly columns: readonly ResultColumn[];
   /** False where the plan depends on something outside the cache key. */
   readonly cacheable: boolean;
-  /** Literal slots whose values shaped the plan: a cached plan holds only for the same values in them. */
-  readonly fixedSlots: readonly number[];
+  /** What the plan assumes about each literal that the plan cache has extracted. One without an entry is a constant. */
+  readonly literalUses: readonly (LiteralUse | undefined)[];
+  /** Whether an execution has started, so that a further one has taken the plan from a cache. */
+  hasStarted?: boolean;
   /** DML that may be redone with a newer forUpdateTs after a write conflict in a pessimistic transaction. */
   readonly isWrite: boolean;
   /** The isolation levels at which a write takes shared locks on the rows that it only reads. */

@@ -5,6 +5,7 @@
  *                        [--columns]      reads columnar replicas
  *                        [--only general,parameters,computed,indexes,text]      runs only these kinds of rounds
  *   npm run fuzz -- equivalence [--minutes 10 | --statements N] [--seed N] [--round N] [--first] [--shoal URL]      needs no MySQL
+ *   npm run fuzz -- cache [--minutes 10 | --statements N] [--seed N] [--round N] [--first] [--nodes | --shoal URL]      needs no MySQL
  *   npm run fuzz -- plans [--minutes N | --statements 1500] [--seed N] [--mysql URL] [--shoal URL [--loaded]]      compares rows examined
  *                         [--engines]      compares the work of the chosen engine with the other's, without MySQL
  *   npm run fuzz -- planted [--mysql URL]      checks that the fuzzer finds the faults in `planted.ts`
@@ -27,6 +28,7 @@ import { Equivalence } from './equivalence/equivalence.ts';
 import { openVariants } from './equivalence/variants.ts';
 import { recordExamples } from './excuses/record-examples.ts';
 import { openOverColumns } from './over-columns.ts';
+import { CacheComparison } from './plan-cache/comparison.ts';
 import { comparePlans } from './plans/compare.ts';
 import { compareEngines } from './plans/engines.ts';
 import { PLANTED } from './planted.ts';
@@ -45,6 +47,7 @@ const { values, positionals } = parseArgs({
     loaded: { type: 'boolean', default: false },
     excused: { type: 'boolean', default: false },
     columns: { type: 'boolean', default: false },
+    nodes: { type: 'boolean', default: false },
     only: { type: 'string' },
   },
 });
@@ -86,7 +89,7 @@ function withServers<T>(mysql: string, run: (servers: Servers, urls: Urls) => Pr
   });
 }
 
-async function runRounds(test: Pick<Differ | Equivalence, 'progress' | 'round'>): Promise<void> {
+async function runRounds(test: Pick<Differ | Equivalence | CacheComparison, 'progress' | 'round'>): Promise<void> {
   const { progress } = test;
   const isOver = (): boolean => !randomRun.hasMore(progress.statements) || (values.first && progress.failed > 0);
   for (let round = Number(values.round ?? 0); !isOver(); round++) {
@@ -102,12 +105,15 @@ async function runRounds(test: Pick<Differ | Equivalence, 'progress' | 'round'>)
   }
 }
 
-/** Runs `work` on the server that `--shoal` names, on a gateway over TiKV, or else on a server in this process. */
+/** Runs `work` on the server that `--shoal` names, on a gateway over TiKV, on three nodes, or else on a server in this process. */
 async function withShoal<T>(work: (url: string) => Promise<T>): Promise<T> {
   if (values.shoal !== undefined) return await work(values.shoal);
-  if (isOnTikv) {
+  if (isOnTikv || values.nodes) {
     const environment = { TZ: systemTimeZone, SHOAL_BINLOG_MODE: 'off' };
-    const cluster = await startCluster({ stores: TIKV_STORES, gateways: 1, environment });
+    const cluster = await startCluster({
+      ...(isOnTikv ? { stores: TIKV_STORES, gateways: 1 } : { nodes: 3 }),
+      environment,
+    });
     try {
       return await work(cluster.gateways[0]?.url ?? '');
     } finally {
@@ -124,6 +130,15 @@ async function compareVariants(url: string): Promise<number> {
   const { statements, refused, empty, failed } = test.progress;
   console.log(`${statements} statements: ${refused} refused, ${empty} without rows`);
   console.log(`${Math.max(0, statements - failed)} passed, ${failed} failed`);
+  return failed;
+}
+
+async function compareWithUncached(url: string): Promise<number> {
+  const test = await CacheComparison.open(url, console.log);
+  await runRounds(test);
+  const { statements, fromCache, failed } = test.progress;
+  console.log(`${statements} statements: ${fromCache} with a cached plan`);
+  console.log(`${statements - failed} passed, ${failed} failed`);
   return failed;
 }
 
@@ -189,6 +204,7 @@ function missedPlants(mysql: string): number {
 const OPTIONS = ['--innodb-autoinc-lock-mode=0', '--performance-schema=OFF'];
 
 if (positionals[0] === 'equivalence') process.exit((await withShoal(compareVariants)) === 0 ? 0 : FOUND_DIFFERENCES);
+if (positionals[0] === 'cache') process.exit((await withShoal(compareWithUncached)) === 0 ? 0 : FOUND_DIFFERENCES);
 const planRun = { run: randomRun, isLoaded: values.loaded };
 if (positionals[0] === 'plans' && values.engines) {
   process.exit((await withShoal(async (url) => compareEngines(await openServer('Shoal', url), planRun))) ? 0 : 1);

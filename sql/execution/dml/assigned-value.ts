@@ -10,8 +10,10 @@ import {
   columnAssigner,
   compileExpression,
   type Datum,
+  Decimal,
   type Expression,
   type FieldType,
+  fieldTypes,
   LARGE_JSON_BYTES,
   type TableInfo,
 } from '../../../engine/index.ts';
@@ -51,15 +53,35 @@ export function assignedValue(
     return { value: undefined, assign: (_context, value) => value, isVolatile: hasExpressionDefault(column) };
   const isHexLiteral = item.kind === 'constant' && item.isHexLiteral === true;
   const type = (item.kind === 'constant' ? item.meantAs : undefined) ?? item.type;
-  const key = `${column.offset}/${assignerCacheKey(type, isHexLiteral)}`;
+  const isAnyLiteral = item.kind === 'parameter' && item.isAnyLiteral === true;
+  const key = `${column.offset}/${isAnyLiteral ? '' : assignerCacheKey(type, isHexLiteral)}`;
   let assign = assigners.get(key);
   if (assign === undefined) {
-    assign = columnAssigner(type, column, { isHexLiteral, refusesNull, notesPackedFloats: true });
+    const assignerFor = (from: FieldType): ColumnAssigner =>
+      columnAssigner(from, column, { isHexLiteral, refusesNull, notesPackedFloats: true });
+    assign = isAnyLiteral ? literalAssigner(type, assignerFor) : assignerFor(type);
     assigners.set(key, assign);
   }
   const subquery = item.kind === 'parameter' && item.isPerRow === true ? item.index : undefined;
   return { value: compileValue(item), assign, subquery, isVolatile: isVolatile(item) };
 }
+
+/** Converts each value from the type that it has as a literal. */
+function literalAssigner(textType: FieldType, assignerFor: (from: FieldType) => ColumnAssigner): ColumnAssigner {
+  let [text, signed, unsigned]: (ColumnAssigner | undefined)[] = [];
+  const decimalsByScale: ColumnAssigner[] = [];
+  const choose = (value: Datum): ColumnAssigner => {
+    if (typeof value === 'string' || value === null) return (text ??= assignerFor(textType));
+    if (value instanceof Decimal)
+      return (decimalsByScale[value.scale] ??= assignerFor(fieldTypes.decimal(MAX_DECIMAL_DIGITS, value.scale)));
+    if (typeof value === 'number' || BigInt.asIntN(64, value as bigint) === value)
+      return (signed ??= assignerFor(fieldTypes.bigint()));
+    return (unsigned ??= assignerFor(fieldTypes.bigint({ unsigned: true })));
+  };
+  return (context, value, row) => choose(value)(context, value, row);
+}
+
+const MAX_DECIMAL_DIGITS = 65;
 
 /** Calls `assign` for each value in turn, after running the value's subquery, if it has one, on `row`. */
 export async function assignInOrder<T extends AssignedValue>(

@@ -20,7 +20,7 @@ import { lockTables, type TableLockModes } from '../executor/table-guard.ts';
 /** Returns the catalog that holds a table: the cluster's, or the session's for a temporary table. */
 export type CatalogLookup = (table: TableInfo) => Catalog;
 
-export interface MetadataLockedWriteOptions extends Pick<ExecutablePlan, 'cacheable' | 'fixedSlots' | 'needs'> {
+export interface MetadataLockedWriteOptions extends Pick<ExecutablePlan, 'cacheable' | 'literalUses' | 'needs'> {
   readonly catalog: Catalog;
   /** Returns the latest schema of the session that made the plan. */
   readonly newest: () => CatalogSnapshot;
@@ -90,7 +90,7 @@ export function metadataLockedWrite(options: MetadataLockedWriteOptions): Execut
     columns: options.columns ?? [],
     isWrite: true,
     cacheable: options.cacheable,
-    fixedSlots: options.fixedSlots,
+    literalUses: options.literalUses,
     needs: options.needs,
     writesOwnOnly: written.length === 0,
     readsWholeTable: plan.readsWholeTable,

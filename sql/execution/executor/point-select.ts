@@ -42,7 +42,7 @@ export function pointSelect(prepared: PreparedQuery): PointSelectPlan | undefine
 export class PointSelectPlan implements ExecutablePlan {
   readonly columns: readonly ResultColumn[];
   readonly cacheable: boolean;
-  readonly fixedSlots: readonly number[];
+  readonly literalUses: ExecutablePlan['literalUses'];
   readonly isWrite = false;
   readonly needs: readonly PrivilegeRequirement[];
   readonly readTables: readonly number[];
@@ -62,7 +62,7 @@ export class PointSelectPlan implements ExecutablePlan {
     this.readTables = [get.table.id];
     this.columns = resultColumns(prepared.output, prepared.context.environment);
     this.cacheable = prepared.context.cacheable;
-    this.fixedSlots = [...prepared.context.fixedSlots];
+    this.literalUses = prepared.context.literalUses;
     this.#computeKey = compileKey(get);
     this.#source = indexSource(get.table, get.index);
     this.#prefixLength = codec.recordPrefix.length;

@@ -20,7 +20,7 @@ import { lockTables } from './table-guard.ts';
 export class SelectPlan implements ExecutablePlan {
   readonly columns: readonly ResultColumn[];
   readonly cacheable: boolean;
-  readonly fixedSlots: readonly number[];
+  readonly literalUses: ExecutablePlan['literalUses'];
   readonly isWrite: boolean;
   readonly needs: readonly PrivilegeRequirement[];
   readonly readTables: readonly number[] | undefined;
@@ -48,7 +48,7 @@ export class SelectPlan implements ExecutablePlan {
     this.columns = analysis?.columns ?? resultColumns(prepared.output, prepared.context.environment);
     this.needs = analysis?.needs ?? prepared.context.environment.needs;
     this.cacheable = analysis === undefined && prepared.context.cacheable;
-    this.fixedSlots = [...prepared.context.fixedSlots];
+    this.literalUses = prepared.context.literalUses;
     this.maxExecutionTimeMs = prepared.maxExecutionTimeMs;
     this.isOneRow = isSingleValuesRow(prepared.plan) && !prepared.initial.some(({ plan }) => callsStoredPrograms(plan));
     this.hasLimit = prepared.hasLimit;

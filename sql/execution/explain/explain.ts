@@ -136,7 +136,7 @@ function planReturningRows(
   return {
     columns,
     cacheable: false,
-    fixedSlots: [],
+    literalUses: [],
     isWrite: false,
     needs: target.needs.map((need) => (need.kind === 'view' ? { ...need, isExplained: true } : need)),
     execute: (statement) =>

@@ -130,7 +130,7 @@ export class BodyExpression {
     );
     const context = newBindContext({ ...host.environment(), parameterTypes: [] });
     const block = newBlock(undefined, undefined, scope);
-    const binder = new ExpressionBinder({ context, block, clause: 'field list', applies: [], fixLiterals: true });
+    const binder = new ExpressionBinder({ context, block, clause: 'field list', applies: [], literals: 'constant' });
     const expression = binder.bind(this.#node);
     const { type, evaluateRow } = compileExpression(expression);
     return { type, value: evaluateRow, expression };

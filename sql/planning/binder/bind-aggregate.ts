@@ -23,7 +23,7 @@ export function bindAggregate(binder: ExpressionBinder, node: ast.AggregateFunct
   const outside = bindInEnclosingQuery(binder, node);
   if (outside !== undefined) return outside;
   if (aggregates === undefined) throw sqlErrors.invalidGroupFuncUse();
-  const inner = binder.with({
+  const inner = binder.forArgument(node).with({
     aggregates: undefined,
     isInAggregate: true,
     windows: undefined,
@@ -94,7 +94,6 @@ export function bindSortItem(binder: ExpressionBinder, item: ast.OrderItem): Sor
 export function bindOrdinalOrSortItem(binder: ExpressionBinder, values: Expression[], item: ast.OrderItem): SortItem {
   const { expression: ordinal, descending } = item;
   if (ordinal.kind !== 'integer') return bindSortItem(binder, item);
-  binder.context.pinLiteral(ordinal);
   const expression = values[Number(ordinal.value) - 1];
   if (expression === undefined) throw sqlErrors.badField(String(ordinal.value), 'order clause');
   return { expression, descending };

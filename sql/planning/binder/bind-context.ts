@@ -20,12 +20,13 @@ import {
   UTC,
 } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
-import type { QueryExpression, Select } from '../../../parser/index.ts';
+import { type QueryExpression, type Select, treeNodes } from '../../../parser/index.ts';
 import type { CoprocessorAbilities } from '../../../tikv-lite/index.ts';
 import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
 import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
 import { type HistoricalSchema, historicalSnapshotOf } from '../../schema/catalog/versions/past-schema.ts';
 import type { TableEstimates } from '../../schema/statistics/table-estimates.ts';
+import { LITERAL_USE, type LiteralSlots, type LiteralUse } from '../../statement/literal-slots.ts';
 import {
   type PrivilegeRequirement,
   type PrivilegeTargetTable,
@@ -62,6 +63,8 @@ export interface PlanEnvironment {
   userVariable(name: string): TypedValue;
   /** The types of the `?` placeholders or literal slots. A type is undefined while it is unknown (during PREPARE). */
   readonly parameterTypes: readonly (FieldType | undefined)[];
+  /** Present if the plan cache has extracted the statement's literals. */
+  readonly literals?: LiteralSlots | undefined;
   /**
    * Receives the type that a placeholder should have, as inferred from its use. It may be called repeatedly for one
    * placeholder.
@@ -145,13 +148,11 @@ export class BindContext {
   #environment: PlanEnvironment;
   readonly resolveOptions: ResolveOptions;
   readonly initialSubqueries: InitialSubquery[] = [];
-  /** Literal slots whose values influenced the plan. The plan is valid only for those values. */
-  readonly fixedSlots = new Set<number>();
+  /** By slot, for the literals and placeholders that were bound. */
+  readonly literalUses: (LiteralUse | undefined)[] = [];
   readonly rowIdType: FieldType = { ...fieldTypes.bigint(), nullable: false };
   /** Warnings that are raised on every execution of the statement. */
   readonly warnings: SqlWarning[] = [];
-  /** The slots of the literals and placeholders that were bound. */
-  readonly usedSlots = new Set<number>();
   readonly strings: StatementStringChecks;
   /** If the statement is a query, the SELECT that may have SQL_CALC_FOUND_ROWS. */
   leadingSelect: Select | undefined;
@@ -328,13 +329,10 @@ export class BindContext {
     if (table !== undefined) requireColumnPrivilege(this.#environment.needs, privilege, table, column, isWildcard);
   }
 
-  /** False if some literal of the statement is neither a parameter of the plan nor recorded as fixed. */
+  /** False if a placeholder of the statement is not a parameter of the plan. */
   get cacheable(): boolean {
-    const { length } = this.#environment.parameterTypes;
-    for (let slot = 0; slot < length; slot++) {
-      if (!this.usedSlots.has(slot) && !this.fixedSlots.has(slot)) return false;
-    }
-    return true;
+    const { literals, parameterTypes } = this.#environment;
+    return literals !== undefined || parameterTypes.every((_, slot) => this.literalUses[slot] !== undefined);
   }
 
   /**
@@ -360,9 +358,23 @@ export class BindContext {
     return this.#callsStoredFunctions;
   }
 
-  /** Records that the plan is valid only for this value of a literal. Other nodes are ignored. */
-  pinLiteral(node: object): void {
-    if ('slot' in node && typeof node.slot === 'number' && node.slot >= 0) this.fixedSlots.add(node.slot);
+  /** A literal may be bound several times, and the use that assumes most counts. */
+  useLiteral(slot: number, use: LiteralUse): void {
+    if (use <= (this.literalUses[slot] ?? use)) this.literalUses[slot] = use;
+  }
+
+  /** Records that the plan also holds if this slot of an IN list is padding. */
+  allowPadding(slot: number): void {
+    if ((this.literalUses[slot] ?? LITERAL_USE.operand) === LITERAL_USE.operand)
+      this.literalUses[slot] = LITERAL_USE.listItem;
+  }
+
+  /** Records that the plan is valid only for the same literals in this part of the statement. */
+  pinLiterals(root: object): void {
+    if (this.#environment.literals === undefined) return;
+    for (const node of treeNodes(root))
+      if ('slot' in node && typeof node.slot === 'number' && node.slot >= 0)
+        this.useLiteral(node.slot, LITERAL_USE.constant);
   }
 
   nextUid(): number {

@@ -32,8 +32,8 @@ import { type PendingApply, pendingApplyOfValue } from '../plan/plan-builders.ts
 import { bindAggregate } from './bind-aggregate.ts';
 import type { BindContext } from './bind-context.ts';
 import { bindSpecialSyntaxFunction } from './bind-functions.ts';
-import { bindIndexedExpression, withMultiValuedIndexColumns } from './bind-indexed-expression.ts';
-import { bindLiteral } from './bind-literal.ts';
+import { bindIndexedExpression, INDEXABLE_CLAUSES, withMultiValuedIndexColumns } from './bind-indexed-expression.ts';
+import { bindAssignedLiteral, bindLiteral } from './bind-literal.ts';
 import { bindComparison, bindInList } from './bind-rows.ts';
 import { bindExists, bindQuantified, bindScalarSubquery } from './bind-subquery.ts';
 import { bindWindowCall } from './bind-window.ts';
@@ -45,6 +45,7 @@ import {
   type WindowCollector,
 } from './block.ts';
 import { columnDefault } from './column-default.ts';
+import { argumentMode, type LiteralMode } from './literal-mode.ts';
 import { callWithPlaceholders } from './parameter-types.ts';
 import { tableOfOrigin } from './result-columns.ts';
 import { type ClauseName, displayName, type ScopeColumn } from './scope.ts';
@@ -70,8 +71,8 @@ export interface ExpressionBinderOptions {
   readonly having?: HavingColumns | undefined;
   /** Resolves DEFAULT, DEFAULT(c) and VALUES(c) in statements that allow them. */
   readonly special?: DefaultAndValuesResolver | undefined;
-  /** Literals become part of the plan instead of parameters. */
-  readonly fixLiterals?: boolean | undefined;
+  /** The default is 'parameter'. */
+  readonly literals?: LiteralMode | undefined;
   /** The expression must have one value for the whole statement, as the argument of AGAINST does. */
   readonly isConstant?: boolean | undefined;
   /** Each expression is evaluated for a single row, so a call of LOAD_FILE() may suspend the statement. */
@@ -150,6 +151,16 @@ export class ExpressionBinder implements EnclosingClause {
     return new ExpressionBinder({ ...this.options, ...changes });
   }
 
+  /** Returns the binder for the argument of `node` at `position`. */
+  forArgument(node: ast.Expression, position = 0): ExpressionBinder {
+    if (this.context.environment.literals === undefined) return this;
+    const outer = this.options.literals ?? 'parameter';
+    // A call must have the same constants as the index or the group that it stands for.
+    const mayBeMatched = this.block.scope.indexed.length > 0 && INDEXABLE_CLAUSES.has(this.clause);
+    const literals = mayBeMatched || this.clause === 'having clause' ? 'constant' : argumentMode(outer, node, position);
+    return literals === outer ? this : this.with({ literals });
+  }
+
   /** Whether the expression selects rows, so that an index may need its constant parts before any row is read. */
   get isCondition(): boolean {
     return CONDITION_CLAUSES.has(this.clause) || this.options.isConstant === true;
@@ -188,12 +199,13 @@ export class ExpressionBinder implements EnclosingClause {
    * first.
    */
   bindValue(node: ast.Expression): Expression {
-    return node.kind === 'string' || node.kind === 'parameter' ? this.#bindNode(node) : this.bind(node);
+    const isBare = node.kind === 'string' || node.kind === 'parameter';
+    return bindAssignedLiteral(node, this.context) ?? (isBare ? this.#bindNode(node) : this.bind(node));
   }
 
   #bindNode(node: ast.Expression): Expression {
     if (isLiteral(node) || node.kind === 'parameter')
-      return bindLiteral(node, this.context, this.options.fixLiterals === true);
+      return bindLiteral(node, this.context, this.options.literals ?? 'parameter');
     switch (node.kind) {
       case 'column':
         return this.#bindColumn(node);
@@ -255,7 +267,7 @@ export class ExpressionBinder implements EnclosingClause {
   #bindUnary(node: ast.UnaryExpression): Expression {
     const { operator, operand } = node;
     if (operator === '-' && (operand.kind === 'integer' || operand.kind === 'decimal' || operand.kind === 'float')) {
-      return bindLiteral(operand, this.context, this.options.fixLiterals === true, true);
+      return bindLiteral(operand, this.context, this.options.literals ?? 'parameter', true);
     }
     const bound = this.bind(operand);
     return this.call(operator === '-' ? 'unary -' : operator, [bound]);

@@ -65,7 +65,12 @@ type SpecialSyntaxFunction =
   | ast.SystemVariable
   | ast.VariableAssignment;
 
-export function bindSpecialSyntaxFunction(binder: ExpressionBinder, node: SpecialSyntaxFunction): Expression {
+/** The literals in these have the mode of their clause, like those beside any other operator. */
+const OPERATORS: ReadonlySet<ast.Expression['kind']> = new Set(['like', 'regexp', 'is', 'member-of', 'collate']);
+
+export function bindSpecialSyntaxFunction(outer: ExpressionBinder, node: SpecialSyntaxFunction): Expression {
+  const choosesMode = node.kind === 'call' || node.kind === 'match' || OPERATORS.has(node.kind);
+  const binder = choosesMode ? outer : outer.forArgument(node);
   switch (node.kind) {
     case 'like':
       return bindLike(binder, node);
@@ -107,10 +112,7 @@ export function bindSpecialSyntaxFunction(binder: ExpressionBinder, node: Specia
     case 'json-value':
       return bindJsonValue(binder, node);
     case 'json-extract': {
-      const extracted = binder.call('json_extract', [
-        binder.bind(node.column),
-        constantLiteralBinder(binder).bind(node.path),
-      ]);
+      const extracted = binder.call('json_extract', [binder.bind(node.column), binder.bind(node.path)]);
       return node.unquote ? binder.call('json_unquote', [extracted]) : extracted;
     }
     case 'match':
@@ -164,12 +166,8 @@ function stringConstant(binder: ExpressionBinder, value: string): Expression {
   return { kind: 'constant', value, type: { ...type, nullable: false } };
 }
 
-/**
- * Returns a binder that keeps literals in the plan, because function arguments can affect the result type (ROUND(x, 2),
- * NOW(3)).
- */
 function constantLiteralBinder(binder: ExpressionBinder): ExpressionBinder {
-  return binder.with({ fixLiterals: true });
+  return binder.with({ literals: 'constant' });
 }
 
 /** Throws 1210 if the escape character is empty under NO_BACKSLASH_ESCAPES. */
@@ -187,11 +185,10 @@ function bindLike(binder: ExpressionBinder, node: ast.LikeExpression): Expressio
 }
 
 function bindCase(binder: ExpressionBinder, node: ast.CaseExpression): Expression {
-  const inner = constantLiteralBinder(binder);
   const args: Expression[] = [];
-  if (node.operand !== undefined) args.push(inner.bind(node.operand));
-  for (const branch of node.branches) args.push(inner.bind(branch.when), inner.bind(branch.result));
-  if (node.otherwise !== undefined) args.push(inner.bind(node.otherwise));
+  if (node.operand !== undefined) args.push(binder.bind(node.operand));
+  for (const branch of node.branches) args.push(binder.bind(branch.when), binder.bind(branch.result));
+  if (node.otherwise !== undefined) args.push(binder.bind(node.otherwise));
   return binder.call(node.operand === undefined ? 'case' : 'simple case', args);
 }
 
@@ -202,7 +199,7 @@ function bindCall(binder: ExpressionBinder, node: ast.FunctionCall): Expression 
   if (node.name === 'load_file') return bindLoadFile(binder, node);
   if (node.name === 'last_insert_id' && isConstantInsertId(binder)) return binder.call('last insert id', []);
   if (node.name === 'grouping' && binder.aggregates === undefined) throw sqlErrors.invalidGroupFuncUse();
-  const args = constantLiteralBinder(binder).bindAll(node.args);
+  const args = node.args.map((arg, i) => binder.forArgument(node, i).bind(arg));
   if (node.name !== 'any_value' && node.name !== 'grouping') return binder.call(node.name, args);
   if (binder.aggregates === undefined && args[0] !== undefined) return args[0];
   const type = node.name === 'grouping' ? fieldTypes.bigint() : (args[0] as Expression).type;
@@ -232,7 +229,7 @@ function bindJsonValue(binder: ExpressionBinder, node: ast.JsonValueFunction): E
   const returning = node.returning === undefined ? undefined : jsonValueType(binder, node.returning);
   const responseOf = (clause: ast.JsonOnEmptyOrError = { kind: 'null' }): OnEmptyOrErrorAction =>
     clause.kind === 'default' ? { kind: 'default', value: jsonValueDefault(clause.value, returning) } : clause;
-  return resolveJsonValue(binder.bind(node.document), constantLiteralBinder(binder).bind(node.path), {
+  return resolveJsonValue(binder.bind(node.document), binder.bind(node.path), {
     returning,
     onEmpty: responseOf(node.onEmpty),
     onError: responseOf(node.onError),

@@ -6,7 +6,7 @@
 
 import { type ColumnInfo, coercibilityOf, type Expression, type TableInfo } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
-import { isLeafKind, quoteIdentifier, treeNodes } from '../../../parser/index.ts';
+import { isLeafKind, quoteIdentifier } from '../../../parser/index.ts';
 import { columnOf, columnUids } from '../plan/expressions.ts';
 import type { ExpressionBinder } from './bind-expression.ts';
 import { ExpressionText } from './expression-text.ts';
@@ -14,7 +14,7 @@ import type { ClauseName, IndexedExpression, ScopeColumn } from './scope.ts';
 import { agreementOf } from './stored-copies/agreement.ts';
 import { withApproximateCopy } from './stored-copies/implied-conditions.ts';
 
-const INDEXABLE_CLAUSES: ReadonlySet<ClauseName> = new Set(['where clause', 'on clause', 'order clause']);
+export const INDEXABLE_CLAUSES: ReadonlySet<ClauseName> = new Set(['where clause', 'on clause', 'order clause']);
 
 /** For each function, the argument positions that may hold an indexed array. */
 const ARRAY_ARGUMENT_POSITIONS: Readonly<Record<string, readonly number[]>> = {
@@ -146,7 +146,7 @@ function matchIndexedExpression(
   if (found.length === 0) return found;
   for (const column of named) context.requireColumnAccess(column);
   // The expression matches the index only with these literals.
-  for (const part of treeNodes(node)) context.pinLiteral(part);
+  context.pinLiterals(node);
   return found;
 }
 

@@ -20,7 +20,7 @@ export function bindLimit(context: BindContext, plan: LogicalPlan, clause: ast.L
 
 function rowCount(context: BindContext, node: ast.Expression, isFixed: boolean): Expression {
   if (node.kind === 'integer' || node.kind === 'parameter') {
-    return inferRowCountType(context, bindLiteral(node, context, isFixed));
+    return inferRowCountType(context, bindLiteral(node, context, isFixed ? 'constant' : 'parameter'));
   }
   throw sqlErrors.wrongArguments('LIMIT');
 }

@@ -18,13 +18,13 @@ const MIN_STATEMENT_BYTES = 1 << 16;
 function isPlainLiteral(node: ast.Expression): node is ast.Literal {
   if (node.kind === 'string')
     return node.slot < 0 && node.charset === undefined && node.bytes === undefined && !node.national;
-  return node.kind === 'null' || (node.kind === 'integer' && node.slot < 0);
+  return (node.kind === 'null' || node.kind === 'integer') && node.slot < 0;
 }
 
 export function* bindLiteralLists(statement: ast.Statement, context: BindContext): Steps<void> {
   if (statement.end - statement.start < MIN_STATEMENT_BYTES) return;
   const bind = (node: ast.Literal): Expression =>
-    toBinaryUnderNamesBinary(context.expansion.expression(bindLiteral(node, context, false)));
+    toBinaryUnderNamesBinary(context.expansion.expression(bindLiteral(node, context, 'parameter')));
   context.literalLists = new Map();
   for (const node of nodesOfKind(statement, 'in-list', ({ kind }) => kind !== 'in-list')) {
     const rows = yield* mapInSteps(node.list, (item) => {

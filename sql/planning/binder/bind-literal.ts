@@ -1,7 +1,7 @@
 /**
  * Binds literals and placeholders. A literal that the plan cache extracted from the SQL text becomes a parameter, so
- * that one plan serves all values. A literal whose value affects the plan, such as one in the select list or the 1 of
- * ORDER BY 1, stays a constant. The cached plan is then reused only for the same value.
+ * that one plan serves all values, unless its `LiteralMode` keeps it a constant. The cached plan is then reused only for
+ * the same literal.
  */
 
 import {
@@ -17,6 +17,7 @@ import {
   fieldTypes,
   findCharset,
   findCollation,
+  isNumeric,
   isTextual,
   notNull,
   padToCodeUnits,
@@ -29,17 +30,26 @@ import {
 } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
 import { setNamesBinaryCollation } from '../../statement/literal-collation.ts';
+import {
+  characterCount,
+  LITERAL_USE,
+  type LiteralUse,
+  operandDigits,
+  operandLength,
+} from '../../statement/literal-slots.ts';
 import type { BindContext } from './bind-context.ts';
 import { requireCharset } from './column-type.ts';
+import type { LiteralMode } from './literal-mode.ts';
 
 const MAX_SIGNED = 9223372036854775807n;
 
 type LiteralNode = ast.Literal | ast.ParameterMarker;
+type SlotLiteral = Extract<ast.Literal, { readonly slot: number }>;
 
 /** `negative` folds a preceding unary minus into the literal. */
-export function bindLiteral(node: LiteralNode, context: BindContext, fixed: boolean, negative = false): Expression {
+export function bindLiteral(node: LiteralNode, context: BindContext, mode: LiteralMode, negative = false): Expression {
   if (node.kind === 'parameter') {
-    context.usedSlots.add(node.index);
+    context.useLiteral(node.index, LITERAL_USE.operand);
     context.hasPlaceholders = true;
     const given = context.environment.parameterTypes[node.index];
     if (node.isVariable === true && given !== undefined) {
@@ -57,11 +67,13 @@ export function bindLiteral(node: LiteralNode, context: BindContext, fixed: bool
     return { kind: 'parameter', index: node.index, type: asNullable(type), origin: 'marker' };
   }
   if ('slot' in node && node.slot >= 0) {
-    if (!fixed && !negative && isParameterisable(node)) {
-      context.usedSlots.add(node.slot);
-      return { kind: 'parameter', index: node.slot, type: literalType(node, context) };
+    const use = useOf(node, context, mode, negative);
+    context.useLiteral(node.slot, use);
+    if (use !== LITERAL_USE.constant) {
+      const type = use === LITERAL_USE.typed ? literalConstant(node, context, false).type : operandType(node, context);
+      const parameter: Expression = { kind: 'parameter', index: node.slot, type };
+      return negative ? context.call('unary -', [parameter]) : parameter;
     }
-    context.fixedSlots.add(node.slot);
   }
   const constant = literalConstant(node, context, negative);
   return node.kind === 'temporal' && node.type === 'timestamp' && /\d[+-]\d\d:\d\d\s*$/.test(node.value)
@@ -74,6 +86,48 @@ export function bindLiteral(node: LiteralNode, context: BindContext, fixed: bool
  */
 function inSessionZone(value: string, type: FieldType, context: BindContext): Expression {
   return resolveCast(textConstant(value, context.environment.collationConnection), type);
+}
+
+function useOf(node: SlotLiteral, context: BindContext, mode: LiteralMode, negative: boolean): LiteralUse {
+  const isPinned = context.literalUses[node.slot] === LITERAL_USE.constant;
+  if (mode === 'constant' || isPinned || !isParameterisable(node)) return LITERAL_USE.constant;
+  if (mode === 'parameter' && !negative) return LITERAL_USE.operand;
+  if (context.environment.literals?.hasVaried(node.slot) !== true) return LITERAL_USE.constant;
+  if (mode === 'typed if varied') return negative ? LITERAL_USE.constant : LITERAL_USE.typed;
+  // The type of a negative integer beyond BIGINT depends on its value.
+  return negative && node.kind === 'integer' && node.value > MAX_SIGNED ? LITERAL_USE.constant : LITERAL_USE.operand;
+}
+
+/** Binds a literal that is stored in a column as it is. Returns undefined unless any literal may take its place. */
+export function bindAssignedLiteral(node: ast.Expression, context: BindContext): Expression | undefined {
+  if (!('slot' in node) || node.slot < 0 || node.kind === 'float') return undefined;
+  if (node.kind !== 'null' && node.kind !== 'boolean' && !isParameterisable(node)) return undefined;
+  context.useLiteral(node.slot, LITERAL_USE.assigned);
+  return { kind: 'parameter', index: node.slot, type: bareLiteralTypes(context).text, isAnyLiteral: true };
+}
+
+/**
+ * Returns the items of an IN list with the padding after them. A repeated item changes no result, but it would repeat the
+ * warnings of a conversion, so the list is padded only if its items need none.
+ */
+export function withPadding(
+  operand: Expression,
+  items: readonly Expression[],
+  context: BindContext,
+): readonly Expression[] {
+  const { literals } = context.environment;
+  const last = items.at(-1);
+  if (literals === undefined || last?.kind !== 'parameter') return items;
+  const first = last.index + 1 - items.length;
+  const isInSlot = (item: Expression, i: number): boolean =>
+    item.kind === 'parameter' && item.origin === undefined && item.index === first + i && item.type === last.type;
+  const { class: operandClass } = operand.type;
+  const isConverted = last.type.class === 'string' ? operandClass !== 'string' : !isNumeric(operandClass);
+  if (isConverted || !items.every(isInSlot)) return items;
+  const padded = [...items];
+  while (literals.isPadding(first + padded.length)) padded.push({ ...last, index: first + padded.length });
+  for (let i = 0; i < padded.length; i++) context.allowPadding(first + i);
+  return padded;
 }
 
 function isParameterisable(node: LiteralNode): boolean {
@@ -89,19 +143,17 @@ function placeholderType(type: FieldType | undefined, { environment }: BindConte
   return isOther ? fieldTypes.varchar(type.length, collationConnection) : type;
 }
 
-/**
- * Returns a literal's type for type inference. It is independent of the value, so that plans can be shared between
- * values.
- */
-function literalType(node: ast.Literal, context: BindContext): FieldType {
-  switch (node.kind) {
-    case 'integer':
-      return fieldTypes.bigint({ unsigned: typeof node.value !== 'number' && node.value > MAX_SIGNED });
-    case 'float':
-      return fieldTypes.double();
-    default:
-      return literalConstant(node, context, false).type;
-  }
+const signedOperandType = fieldTypes.bigint();
+const unsignedOperandType = fieldTypes.bigint({ unsigned: true });
+const doubleOperandType = fieldTypes.double();
+
+/** Returns a type for all literals of the same `literalClass`. */
+function operandType(node: ast.Literal, { environment }: BindContext): FieldType {
+  if (node.kind === 'string') return textType(operandLength(node.value), environment.collationConnection);
+  if (node.kind === 'integer') return node.value > MAX_SIGNED ? unsignedOperandType : signedOperandType;
+  if (node.kind !== 'decimal') return doubleOperandType;
+  const value = parseDecimal(node.text);
+  return decimalType(Math.min(65, operandDigits(value) + value.scale), value.scale);
 }
 
 function literalConstant(node: ast.Literal, context: BindContext, negative: boolean): ConstantExpression {
@@ -185,18 +237,6 @@ const BIGINT_DIGITS = 19;
 export function bareLiteralTypes({ environment }: BindContext): Readonly<Record<'integer' | 'text', FieldType>> {
   const text = textType(MAX_CACHED_LENGTH, environment.collationConnection);
   return { integer: integerType(false, BIGINT_DIGITS), text };
-}
-
-const SURROGATE = /[\ud800-\udbff]/;
-
-/** Counts characters. A surrogate pair counts as one. */
-function characterCount(text: string): number {
-  let count = text.length;
-  if (!SURROGATE.test(text)) return count;
-  for (let i = 1; i < text.length; i++) {
-    if (text.charCodeAt(i) >>> 10 === 0x37 && text.charCodeAt(i - 1) >>> 10 === 0x36) count--;
-  }
-  return count;
 }
 
 /**

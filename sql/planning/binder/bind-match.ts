@@ -25,7 +25,7 @@ import type { ScopeColumn } from './scope.ts';
 export function bindMatch(binder: ExpressionBinder, node: ast.MatchAgainst): Expression {
   const { context } = binder;
   const columns = binder.bindAll(node.columns);
-  const against = binder.with({ fixLiterals: true, isConstant: true }).bind(node.against);
+  const against = binder.forArgument(node).with({ isConstant: true }).bind(node.against);
   if (columnUids(against).size > 0) throw sqlErrors.wrongArguments('AGAINST');
   const { table, index } = findFulltextIndex(binder, node.columns);
   const type = { ...fieldTypes.longtext(), nullable: false };

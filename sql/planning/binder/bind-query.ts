@@ -101,7 +101,13 @@ function applyTrailingClauses(
   if (tail.orderBy.length > 0) {
     const scope = FromScope.ofComputed(bound.output.map(({ column, name }) => ({ ...column, name })));
     const scoped: QueryBlock = { ...block, scope };
-    const binder = new ExpressionBinder({ context, block: scoped, clause: 'order clause', applies, fixLiterals: true });
+    const binder = new ExpressionBinder({
+      context,
+      block: scoped,
+      clause: 'order clause',
+      applies,
+      literals: 'constant',
+    });
     const values = bound.output.map(({ column }) => columnOf(column));
     const order = tail.orderBy.map((item) => bindOrdinalOrSortItem(binder, values, item));
     plan = sort(applyPending(plan, applies), order);
@@ -114,7 +120,7 @@ function applyTrailingClauses(
 
 function bindValues(context: BindContext, node: ast.ValuesRows, block: QueryBlock): BoundQuery {
   const applies: PendingApply[] = [];
-  const binder = new ExpressionBinder({ context, block, clause: 'field list', applies, fixLiterals: true });
+  const binder = new ExpressionBinder({ context, block, clause: 'field list', applies, literals: 'constant' });
   const subqueries: PendingApply[][] = [];
   const rows = node.rows.map((row) => {
     const values = binder.bindAll(row);

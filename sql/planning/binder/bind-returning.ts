@@ -105,7 +105,7 @@ function bindReturning(
   inputOf: (uid: number) => Expression,
 ): BoundReturning {
   const applies: PendingApply[] = [];
-  const binder = new ExpressionBinder({ context, block, clause: 'field list', applies, fixLiterals: true });
+  const binder = new ExpressionBinder({ context, block, clause: 'field list', applies, literals: 'constant' });
   const selected = bindSelectList(block, list, binder);
   const positions = new Map<number, number>();
   const taken = new Set<PendingApply>();

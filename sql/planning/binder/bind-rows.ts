@@ -6,6 +6,7 @@
 import { type Expression, sqlErrors } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
 import type { ExpressionBinder } from './bind-expression.ts';
+import { withPadding } from './bind-literal.ts';
 import { compareWithRows } from './bind-row-set.ts';
 import { bindOperand } from './bind-subquery.ts';
 import { compareItems } from './compare-rows.ts';
@@ -26,10 +27,9 @@ export function bindInList(binder: ExpressionBinder, node: ast.InList): Expressi
   const literals = binder.context.literalLists?.get(node);
   if (node.operand.kind !== 'row') {
     for (const item of node.list) if (item.kind === 'row') throw sqlErrors.operandColumns(1);
-    return binder.call('in', [
-      binder.bind(node.operand),
-      ...node.list.map((item, i) => literals?.[i]?.[0] ?? binder.bind(item)),
-    ]);
+    const value = binder.bind(node.operand);
+    const items = node.list.map((item, i) => literals?.[i]?.[0] ?? binder.bind(item));
+    return binder.call('in', [value, ...withPadding(value, items, binder.context)]);
   }
   const operand = bindOperand(binder, node.operand);
   const rows = node.list.map((item, i) => literals?.[i] ?? bindOperand(binder, item));

@@ -38,6 +38,7 @@ import { orderSensitiveApplies } from './evaluation-order.ts';
 import { outputColumnIds, readsInBranch, withSubqueryOperands } from './evaluation-steps.ts';
 import { finishSelect } from './finish-select.ts';
 import { planGroupBy } from './grouping.ts';
+import { selectListMode } from './literal-mode.ts';
 import { applyHints } from './optimizer-hints.ts';
 import type { ColumnOrigin } from './scope.ts';
 import { whereConditions } from './where-conditions.ts';
@@ -77,7 +78,8 @@ export function bindSelect(
   }
 
   const clauses = { ...base, aggregates, windows };
-  const items = bindSelectList(block, node.items, new ExpressionBinder({ ...clauses, fixLiterals: true }));
+  const literals = selectListMode(node, tail.orderBy);
+  const items = bindSelectList(block, node.items, new ExpressionBinder({ ...clauses, literals }));
   const groupBy = bindGroupBy(context, node, items, { ...clauses, applies: stages.group });
   if (node.windows.length > 0) checkNamedWindows(windows);
   const having = bindHaving(node, items, groupBy, { ...clauses, clause: 'having clause', applies: stages.having });
@@ -206,6 +208,8 @@ function keepsDeclaredSpelling(origin: ColumnOrigin | undefined): boolean {
 }
 
 function bindSelectItem(block: QueryBlock, item: ast.SelectExpression, binder: ExpressionBinder): SelectItem {
+  // Without an alias, the text of an expression is its name.
+  if (item.alias === undefined && item.expression.kind !== 'column') binder.context.pinLiterals(item.expression);
   const expression = binder.bind(item.expression);
   if (item.alias !== undefined && item.alias.name !== item.name) {
     const { errno, message } = sqlErrors.removedSpaces(item.alias.name, item.name);
@@ -241,14 +245,13 @@ function bindGroupBy(
 ): readonly Expression[] {
   const clause = 'group statement';
   const collectors = { aggregates: undefined, windows: undefined };
-  const binder = new ExpressionBinder({ ...options, ...collectors, clause, aliases: 'fallback', fixLiterals: true });
+  const binder = new ExpressionBinder({ ...options, ...collectors, clause, aliases: 'fallback', literals: 'constant' });
   const later = new Set([
     ...options.aggregates.calls.map((call) => call.uid),
     ...options.windows.windows.flatMap((window) => window.calls.map((call) => call.uid)),
   ]);
   return (node.groupBy?.items ?? []).map(({ expression }) => {
     const ordinal = ordinalOf(expression);
-    if (ordinal !== undefined) context.pinLiteral(expression);
     const bound =
       ordinal === undefined
         ? (resolveAmbiguousColumn(options.block, expression) ?? binder.bind(expression))
@@ -288,7 +291,12 @@ function bindHaving(
 /** Throws 1221 if neither the select list nor the condition has a window function. */
 function bindQualify(node: ast.Select, options: ExpressionBinderOptions): readonly Expression[] {
   if (node.qualify === undefined) return [];
-  const binder = new ExpressionBinder({ ...options, clause: 'qualify clause', aliases: 'fallback', fixLiterals: true });
+  const binder = new ExpressionBinder({
+    ...options,
+    clause: 'qualify clause',
+    aliases: 'fallback',
+    literals: 'constant',
+  });
   const condition = binder.bind(node.qualify);
   if (options.windows?.windows.length === 0) throw sqlErrors.wrongUsage('QUALIFY', 'a query without window functions');
   return conjuncts(condition);
@@ -300,13 +308,12 @@ function bindOrderBy(
   options: ExpressionBinderOptions,
   isAggregated: boolean,
 ): readonly SortRequest[] {
-  const binder = new ExpressionBinder({ ...options, aliases: 'fallback', fixLiterals: true });
-  const aliasBinder = new ExpressionBinder({ ...options, aliases: 'first', fixLiterals: true });
+  const binder = new ExpressionBinder({ ...options, aliases: 'fallback', literals: 'constant' });
+  const aliasBinder = new ExpressionBinder({ ...options, aliases: 'first', literals: 'constant' });
   let positions: ExpressionIndex<number> | undefined;
   return orderBy.map((node, i) => {
     const ordinal = ordinalOf(node.expression);
     if (ordinal !== undefined) {
-      options.context.pinLiteral(node.expression);
       const item = items[ordinal - 1];
       if (item === undefined) throw sqlErrors.badField(String(ordinal), 'order clause');
       return { item: { expression: item.expression, descending: node.descending }, position: ordinal - 1 };

@@ -67,7 +67,7 @@ export function bindStoredCall(binder: ExpressionBinder, node: ast.FunctionCall)
   if (node.args.length !== expected) {
     throw sqlErrors.spWrongNoOfArgs('FUNCTION', name, expected, node.args.length);
   }
-  const args = binder.with({ fixLiterals: true }).bindAll(node.args);
+  const args = binder.with({ literals: 'constant' }).bindAll(node.args);
   const effects = functionEffects(program, catalog);
   context.hasStoredCalls = true;
   return bindCallResult(binder, program, {
@@ -101,7 +101,7 @@ function isStatementConstant(context: BindContext, argument: Expression): boolea
  * arguments stays in the expression and suspends the statement.
  */
 export function bindLoadFile(binder: ExpressionBinder, node: ast.FunctionCall): Expression {
-  const call = binder.call(node.name, binder.with({ fixLiterals: true }).bindAll(node.args));
+  const call = binder.call(node.name, binder.with({ literals: 'constant' }).bindAll(node.args));
   if (call.kind !== 'call') return call;
   const { name, args, type } = call;
   const isSteady = args.every((arg) => isPure(arg) && columnUids(arg).size === 0);

@@ -125,7 +125,7 @@ function replaceTablelessWildcard(node: ast.QueryExpression): ast.QueryExpressio
   const { body } = node;
   if (body.kind !== 'select' || body.from.length > 0) return node;
   const { start, end } = body;
-  const anything = plainSelectItem({ kind: 'null', start, end }, '');
+  const anything = plainSelectItem({ kind: 'null', slot: -1, start, end }, '');
   const items = body.items.map((item) => (item.kind === 'wildcard' && item.table === undefined ? anything : item));
   return { ...node, body: { ...body, items } };
 }

@@ -38,7 +38,7 @@ export function bindWindowCall(binder: ExpressionBinder, node: ast.WindowFunctio
   if (!isInPlace || node.over === undefined) throw sqlErrors.windowInvalidWindowFuncUse(node.name);
   if (node.kind === 'window-function') rejectUnsupportedOptions(node);
   const inner = binder.with({ windows: undefined, aliases: 'none' });
-  const bound = inner.with({ fixLiterals: true }).bindAll(node.args);
+  const bound = inner.with({ literals: 'constant' }).bindAll(node.args);
   const args = typeOperands(binder.context, node.name, bound).args.map(padToCommonScale).map(roundedToDeclaredScale);
   const position = args[COUNT_ARGUMENT_INDEXES[node.name] ?? -1];
   if (position !== undefined && !isValidCountArgument(position)) throw sqlErrors.wrongArguments(node.name);
@@ -150,7 +150,7 @@ function bindFrame(
   const bound = (node: ast.FrameBound): FrameBound => {
     if (node.kind !== 'preceding' && node.kind !== 'following') return { kind: node.kind };
     if (unit === 'rows' && node.unit !== undefined) throw sqlErrors.windowRowsIntervalUse(name);
-    const amount = binder.with({ fixLiterals: true }).bind(node.value);
+    const amount = binder.with({ literals: 'constant' }).bind(node.value);
     checkFrameOffset(name, amount, unit === 'rows');
     if (unit === 'rows') return { kind: 'rows', sign: node.kind === 'preceding' ? -1 : 1, count: amount };
     const key = rangeFrameSortKey(name, orderBy, node.unit);

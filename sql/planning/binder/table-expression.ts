@@ -22,7 +22,7 @@ export function bindRowExpression(
   const block = newBlock(undefined, undefined, FromScope.ofComputed(byOffset, tableName));
   const context = newBindContext({ ...environment, parameterTypes: [], isForAllSessions: true });
   context.isOfTable = true;
-  return new ExpressionBinder({ context, block, clause, applies: [], fixLiterals: true }).bind(node);
+  return new ExpressionBinder({ context, block, clause, applies: [], literals: 'constant' }).bind(node);
 }
 
 /** Like `bindRowExpression`, but from the SQL text stored in the schema. */

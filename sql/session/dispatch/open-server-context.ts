@@ -22,6 +22,7 @@ import { ServerStatus } from '../monitoring/server-status.ts';
 import { StatementSummaries } from '../monitoring/statement-summaries.ts';
 import { BindingStore } from '../plan-bindings/binding-store.ts';
 import { PlanCache } from '../plan-cache/plan-cache.ts';
+import { PlanCacheCounts } from '../plan-cache/prepared-plans.ts';
 import { PreparedTextCache } from '../plan-cache/prepared-texts.ts';
 import { RunningStatementMemory } from '../plan-cache/running-statement-memory.ts';
 import { BinlogSettingsStore, computedBinlogVariables, fixedBinlogVariables } from '../replication/binlog-variables.ts';
@@ -200,6 +201,7 @@ export async function openServerContext(
     bindings: await BindingStore.open(storage),
     runningStatementMemory: new RunningStatementMemory(shares.planBytes, env.host),
     preparedTexts: new PreparedTextCache(shares.keptPlansBytes),
+    planCacheCounts: new PlanCacheCounts(),
     normalizer: new Normalizer(),
     systemTimeZone: findTimeZone(options.systemTimeZone) ?? UTC,
     temporaryMemory: {

@@ -19,10 +19,10 @@ import { isSchemaChange, traitsOf } from '../../statement/traits.ts';
 import { hasInto, selectInto } from '../commands/select-into.ts';
 import { variableHintsOf, withHintedVariables } from '../commands/variable-hints.ts';
 import { commandCounterOf } from '../monitoring/command-counters.ts';
-import { type LiteralValues, literalValues } from '../plan-cache/plan-cache.ts';
 import type { PlanRequest } from '../plan-cache/plan-settings.ts';
-import { findCachedPlan, withPlan } from '../plan-cache/prepared-plans.ts';
+import { findCachedPlan, type MissReason, withPlan } from '../plan-cache/prepared-plans.ts';
 import type { PreparedStatement } from '../plan-cache/prepared-statements.ts';
+import { literalValues } from '../plan-cache/statement-literals.ts';
 import { CapturingWriter } from '../state/capture.ts';
 import { hasByteAtLeast } from '../state/client-text.ts';
 import { MAX_REPLANS } from '../state/limits.ts';
@@ -78,13 +78,16 @@ export class PlannedStatements {
         state.sqlMode,
       );
     }
-    const literals = normalized === undefined || normalized.next < text.length ? undefined : literalValues(normalizer);
-    if (normalized === undefined || literals === undefined) return runParsed(text, writer);
-    const known = plans.find(normalized, literals, state.planning.settings, planner);
-    if (!this.#suitsSnapshot(known?.plan)) return runParsed(text, writer);
-    if (known === undefined) return this.#planSqlText(text, literals, answer, runParsed, origin);
+    const { settings } = state.planning;
+    const isCacheable = normalized !== undefined && normalized.next >= text.length && settings.cachesTexts;
+    const values = isCacheable ? literalValues(normalizer) : undefined;
+    if (values === undefined) return runParsed(text, writer);
+    const known = plans.find(normalizer, values, settings, planner);
+    if (!this.#suitsSnapshot(typeof known === 'string' ? undefined : known.plan)) return runParsed(text, writer);
+    if (typeof known === 'string') return this.#planSqlText(text, { values, reason: known }, answer, runParsed, origin);
+    this.#session.server.planCacheCounts.hits.text++;
     if (origin === 'client') this.#startStatement(known.counter);
-    const done = this.#runner.run(known.plan, literals.values, known.kind, known.ignore, answer);
+    const done = this.#runner.run(known.plan, values, known.kind, known.ignore, answer);
     return isPromise(done)
       ? this.#retryOnSchemaChange(done, () => this.runCached(text, answer, runParsed, origin))
       : done;
@@ -115,7 +118,7 @@ export class PlannedStatements {
   /** Plans a normalized statement with its literals as parameters, and caches the plan. */
   #planSqlText(
     text: Buffer,
-    literals: LiteralValues,
+    { values, reason }: { readonly values: readonly Datum[]; readonly reason: MissReason },
     answer: ResultDestination,
     runParsed: ParseAndRun,
     origin: TextOrigin,
@@ -133,20 +136,20 @@ export class PlannedStatements {
     if (traitsOf(statement).runsAs === 'command' || hasInto(statement) || hasAsOfClause(statement) || setsVariables) {
       return runParsed(text, answer.writer);
     }
-    const { hash } = normalizer;
-    const key = { hash, skeleton: normalizer.copyNormalizedBytes() };
-    const isRepeated = plans.shouldCache(hash, literals);
+    const missed = plans.miss(normalizer, values);
     const counter = commandCounterOf(statement);
     if (origin === 'client') this.#startStatement(counter);
-    const request = { ...this.#session.plans.request(literals.types), parameterValues: literals.values };
+    // A literal has the type that the binder gives it.
+    const types = values.map(() => undefined);
+    const request = { ...this.#session.plans.request(types), literals: missed.sighting, parameterValues: values };
     const run = (ready: ExecutablePlan): ValueOrPromise<void> => {
       const kind = statementKindOf(statement);
       const ignore = hasIgnoreModifier(statement);
-      const isWorthKeeping = isRepeated || (ready.columnarTables?.length ?? 0) > 0;
-      if (isWorthKeeping && ready.cacheable && request.fitsKey()) {
-        plans.add(key, literals, state.planning.settings, planner, { plan: ready, kind, ignore, counter, memoryBytes });
-      }
-      const done = this.#runner.run(ready, literals.values, kind, ignore, answer);
+      const isCacheable = ready.cacheable && request.fitsKey();
+      this.#session.server.planCacheCounts.miss(isCacheable ? reason : 'uncacheable');
+      if (isCacheable)
+        plans.offer(missed, state.planning.settings, planner, { plan: ready, kind, ignore, counter, memoryBytes });
+      const done = this.#runner.run(ready, values, kind, ignore, answer);
       return isPromise(done)
         ? this.#retryOnSchemaChange(done, () => this.runCached(text, answer, runParsed, origin))
         : done;
@@ -168,7 +171,8 @@ export class PlannedStatements {
   #planAndRun(statement: Statement, source: Buffer, answer: ResultDestination): ValueOrPromise<void> {
     if (this.#isStaleRead() || hasAsOfClause(statement)) return this.#runStaleRead({ statement, source }, [], answer);
     const behind = this.#session.transaction.olderSnapshot;
-    const { plans } = this.#session;
+    const { plans, server } = this.#session;
+    if (!isSchemaChange(statement)) server.planCacheCounts.miss('uncacheable');
     const run = (ready: ExecutablePlan): ValueOrPromise<void> => this.#runStatementPlan(ready, [], statement, answer);
     const done =
       behind !== undefined
@@ -219,13 +223,18 @@ export class PlannedStatements {
     const kept = prepared.variableHints?.length === 0 ? prepared.settings : undefined;
     const settings = this.#session.state.planning.settingsFor(kept);
     const known = findCachedPlan(prepared.plan, { planner, settings, parameters, values });
-    if (known !== undefined && this.#suitsSnapshot(known))
+    const counts = this.#session.server.planCacheCounts;
+    if (typeof known !== 'string' && this.#suitsSnapshot(known)) {
+      counts.hits.prepared++;
       return this.#runStatementPlan(known, values, statement, answer, prepared.isStrict);
+    }
     const types = parameters.map(({ type }) => type);
     const stringParameters = new StringParameters(values);
     const request = { ...plans.request(types, settings), parameterValues: values, stringParameters };
     const run = (ready: ExecutablePlan): ValueOrPromise<void> => {
-      if (behind === undefined && ready.cacheable && request.fitsKey())
+      const isCacheable = behind === undefined && ready.cacheable && request.fitsKey() && settings.cachesPrepared;
+      if (!isSchemaChange(statement)) counts.miss(isCacheable && typeof known === 'string' ? known : 'uncacheable');
+      if (isCacheable)
         prepared.plan = withPlan(prepared.plan, { settings, plan: ready, types, stringParameters }, planner);
       return this.#runStatementPlan(ready, values, statement, answer, prepared.isStrict);
     };

@@ -1,22 +1,24 @@
 /**
  * The plan cache for text queries. Plans are found by normalized text, so a cache hit in COM_QUERY needs no parsing.
- * The key consists of the text without its literals, the session's `PlanSettings` and the literals' types. The plans
- * under one key differ in the values that they were made for. A plan is valid while its `dependencies` are current.
+ * The key consists of the text without its literals and the session's `PlanSettings`. The plans under one key differ in
+ * what they assume about the literals, and in the values for which they were optimized. A plan is valid while its
+ * `dependencies` are current.
  *
- * A plan is cached the second time its text is seen, so one-off texts cost no memory. A columnar plan is cached at
- * once, because such queries are few and take long to plan. The cache is bounded in bytes, by second-chance
- * (approximate LRU) eviction.
+ * A plan is cached the second time that it is needed. A columnar plan is cached at once, because such queries are few and
+ * take long to plan. The cache is bounded in bytes, by second-chance (approximate LRU) eviction.
  */
 
-import { LruCache, registerHeapCache } from '../../../base/index.ts';
-import { type Datum, Decimal, type FieldType, fieldTypes } from '../../../engine/index.ts';
-import { LITERAL_KIND, type NormalizedStatement, type Normalizer } from '../../../parser/index.ts';
+import { registerHeapCache } from '../../../base/index.ts';
+import type { Datum } from '../../../engine/index.ts';
+import type { NormalizedStatement } from '../../../parser/index.ts';
 import type { SchemaSource } from '../../schema/catalog/versions/plan-schema.ts';
 import type { ExecutablePlan, StatementKind } from '../../statement/statement-context.ts';
 import type { CommandCounter } from '../../statement/status-counters.ts';
-import { MAX_PLANS_PER_STATEMENT, MAX_VALUE_SPECIFIC_PLANS } from './limits.ts';
+import { MAX_PLANS_PER_SKELETON, MAX_VALUE_SPECIFIC_PLANS } from './limits.ts';
 import { type PlanSettings, PlanSettingsPool } from './plan-settings.ts';
-import { isStillUsable } from './prepared-plans.ts';
+import { isStillUsable, type MissReason } from './prepared-plans.ts';
+import { mixHash, SeenStatements, type Sighting } from './seen-statements.ts';
+import { type CopiedLiterals, copyLiterals, LiteralGuard } from './statement-literals.ts';
 
 /** The least size that is charged for a plan, because the estimate from a short text is too low. */
 const MIN_PLAN_BYTES = 8192;
@@ -35,12 +37,10 @@ export interface CachedStatement {
 interface Entry extends CachedStatement {
   readonly skeleton: Uint8Array;
   readonly settings: PlanSettings;
-  readonly types: readonly FieldType[];
+  readonly guard: LiteralGuard;
   /** Copies of the plan's fields, so that a lookup need not access plans of different classes. */
   readonly fits: ExecutablePlan['fits'];
   readonly dependencies: ExecutablePlan['dependencies'];
-  /** Values of the literals at the plan's fixed slots. */
-  readonly fixed: readonly Datum[];
 }
 
 /** The plans whose keys have the same hash, newest first. */
@@ -50,26 +50,29 @@ interface Bucket {
   wasUsed: boolean;
 }
 
-/** The literals of one text, decoded. */
-export interface LiteralValues {
-  readonly types: readonly FieldType[];
-  readonly values: readonly Datum[];
+/** What the cache needs of a statement that it has missed, once the normalizer has gone on to others. */
+export interface MissedStatement {
+  readonly sighting: Sighting;
+  readonly skeleton: Uint8Array;
+  readonly literals: CopiedLiterals;
 }
 
 export class PlanCache {
   readonly settings = new PlanSettingsPool();
   /** The next candidate for eviction is first. */
   readonly #buckets = new Map<number, Bucket>();
-  readonly #seenStatements: LruCache<number, true>;
+  readonly #seenStatements: SeenStatements;
   readonly #limitBytes: number;
   #sizeBytes = 0;
-  hits = 0;
-  misses = 0;
 
   constructor(limitBytes: number) {
     this.#limitBytes = limitBytes;
-    this.#seenStatements = new LruCache(Math.max(MIN_SEEN_STATEMENTS, limitBytes / MIN_PLAN_BYTES));
+    this.#seenStatements = new SeenStatements(Math.max(MIN_SEEN_STATEMENTS, limitBytes / MIN_PLAN_BYTES));
     registerHeapCache(this);
+  }
+
+  get sizeBytes(): number {
+    return this.#sizeBytes;
   }
 
   /**
@@ -85,39 +88,53 @@ export class PlanCache {
 
   find(
     normalized: NormalizedStatement,
-    { types, values }: LiteralValues,
+    values: readonly Datum[],
     settings: PlanSettings,
     planner: SchemaSource,
-  ): CachedStatement | undefined {
-    const bucket = this.#buckets.get(hashOfKey(normalized.hash, types, settings.id));
-    if (bucket !== undefined) {
-      bucket.wasUsed = true;
-      let others = 0;
-      let other: Entry | undefined;
-      for (const entry of bucket.entries) {
-        if (
-          entry.settings === settings &&
-          sameTypes(entry.types, types) &&
-          matchesUnparameterizedLiterals(entry, values) &&
-          normalized.matches(entry.skeleton) &&
-          entry.dependencies?.areCurrent(planner) === true
-        ) {
-          if (entry.fits === undefined || entry.fits(values)) {
-            this.hits++;
-            return entry;
-          }
-          if (entry.plan.isOutdated?.() === true) continue;
-          others++;
-          other ??= entry;
-        }
-      }
-      if (others >= MAX_VALUE_SPECIFIC_PLANS) {
-        this.hits++;
-        return other;
+  ): CachedStatement | MissReason {
+    const bucket = this.#buckets.get(mixHash(mixHash(normalized.hash, 0), settings.id));
+    if (bucket === undefined) return 'new';
+    bucket.wasUsed = true;
+    let reason: MissReason = 'literals';
+    let others = 0;
+    let other: Entry | undefined;
+    for (const entry of bucket.entries) {
+      if (entry.settings !== settings || entry.guard.expected.length !== values.length) continue;
+      if (!entry.guard.accepts(normalized.literals, values) || !normalized.matches(entry.skeleton)) continue;
+      if (entry.dependencies?.areCurrent(planner) !== true) reason = 'schema';
+      else if (entry.fits === undefined || entry.fits(values)) return entry;
+      else if (entry.plan.isOutdated?.() === true) reason = 'statistics';
+      else {
+        reason = 'selectivity';
+        others++;
+        other ??= entry;
       }
     }
-    this.misses++;
-    return undefined;
+    return other !== undefined && others >= MAX_VALUE_SPECIFIC_PLANS ? other : reason;
+  }
+
+  /** Records that a statement is about to be planned. */
+  miss(normalized: NormalizedStatement, values: readonly Datum[]): MissedStatement {
+    const literals = copyLiterals(normalized.literals, values);
+    const sighting = this.#seenStatements.see(normalized.hash, literals.texts);
+    return { sighting, skeleton: normalized.copyNormalizedBytes(), literals };
+  }
+
+  /** Caches the plan of a missed statement, if it is likely to be used again. */
+  offer(missed: MissedStatement, settings: PlanSettings, planner: SchemaSource, statement: CachedStatement): void {
+    const { plan, kind, counter, ignore, memoryBytes } = statement;
+    const { sighting, skeleton } = missed;
+    const isColumnar = (plan.columnarTables?.length ?? 0) > 0;
+    if (!(sighting.isRepeated || isColumnar) || memoryBytes > this.#limitBytes / 4) return;
+    const guard = new LiteralGuard(missed.literals, plan.literalUses);
+    const isSpecific = !isColumnar && sighting.isSpecific(plan.literalUses);
+    if (isSpecific && !this.#seenStatements.seeSpecific(sighting, guard)) return;
+    const { dependencies, fits } = plan;
+    const entry: Entry = { plan, kind, counter, ignore, memoryBytes, skeleton, settings, guard, dependencies, fits };
+    const hash = mixHash(sighting.hash, settings.id);
+    const known = this.#buckets.get(hash)?.entries.filter((each) => isStillUsable(each.plan, planner)) ?? [];
+    const variants = Math.min(MAX_PLANS_PER_SKELETON, this.#limitBytes / 2 / Math.max(memoryBytes, MIN_PLAN_BYTES));
+    this.#put(hash, [entry, ...known].slice(0, variants));
   }
 
   #put(hash: number, entries: readonly Entry[]): void {
@@ -133,113 +150,4 @@ export class PlanCache {
     }
     this.#buckets.set(hash, { entries, sizeBytes, wasUsed: false });
   }
-
-  /** Returns whether a plan should be cached, which is the case if any session has sent the text with these types. */
-  shouldCache(textHash: number, { types }: LiteralValues): boolean {
-    const hash = hashOfKey(textHash, types, 0);
-    if (this.#seenStatements.get(hash) === true) return true;
-    this.#seenStatements.set(hash, true);
-    return false;
-  }
-
-  /** Caches a plan. `key` must come from the normalization of this statement. */
-  add(
-    key: { readonly hash: number; readonly skeleton: Uint8Array },
-    { types, values }: LiteralValues,
-    settings: PlanSettings,
-    planner: SchemaSource,
-    statement: CachedStatement,
-  ): void {
-    if (statement.memoryBytes > this.#limitBytes / 4) return;
-    // A leading spread would give each entry a hidden class of its own, which slows down lookups among many plans.
-    const entry: Entry = {
-      plan: statement.plan,
-      kind: statement.kind,
-      counter: statement.counter,
-      ignore: statement.ignore,
-      memoryBytes: statement.memoryBytes,
-      skeleton: key.skeleton,
-      settings,
-      dependencies: statement.plan.dependencies,
-      types,
-      fits: statement.plan.fits,
-      fixed: statement.plan.fixedSlots.map((slot) => values[slot] ?? null),
-    };
-    const hash = hashOfKey(key.hash, types, settings.id);
-    const known = this.#buckets.get(hash)?.entries.filter(({ plan }) => isStillUsable(plan, planner)) ?? [];
-    const variants = Math.min(MAX_PLANS_PER_STATEMENT, this.#limitBytes / 2 / statement.memoryBytes);
-    this.#put(hash, [entry, ...known].slice(0, variants));
-  }
-}
-
-/** The result is a small integer, which a Map stores without allocating. */
-function hashOfKey(textHash: number, types: readonly FieldType[], settingsId: number): number {
-  let hash = textHash;
-  for (const { length } of types) hash = Math.imul(hash, 0x01000193) ^ length;
-  return (Math.imul(hash, 0x01000193) ^ settingsId) & 0x3fffffff;
-}
-
-function sameTypes(left: readonly FieldType[], right: readonly FieldType[]): boolean {
-  if (left.length !== right.length) return false;
-  for (let i = 0; i < left.length; i++) if (left[i] !== right[i]) return false;
-  return true;
-}
-
-function matchesUnparameterizedLiterals(entry: Entry, values: readonly Datum[]): boolean {
-  const slots = entry.plan.fixedSlots;
-  for (let i = 0; i < slots.length; i++) {
-    const value = values[slots[i] as number] ?? null;
-    const fixed = entry.fixed[i] ?? null;
-    if (value !== fixed && !(value instanceof Decimal && fixed instanceof Decimal && value.equals(fixed))) return false;
-  }
-  return true;
-}
-
-const BIGINT = fieldTypes.bigint();
-const UNSIGNED = fieldTypes.bigint({ unsigned: true });
-const DOUBLE = fieldTypes.double();
-
-/** One type object per shape, so that types compare by identity. */
-const textTypes: FieldType[] = [];
-const decimalTypes = new Map<number, FieldType>();
-
-function textType(length: number): FieldType {
-  const size = length <= 1 ? length : 33 - Math.clz32(length - 1);
-  return (textTypes[size] ??= fieldTypes.varchar(size === 0 ? 0 : 2 ** (size - 1)));
-}
-
-function decimalType(value: Decimal): FieldType {
-  const precision = Math.max(value.integerDigits + value.scale, 1);
-  const key = precision * 64 + value.scale;
-  let type = decimalTypes.get(key);
-  if (type === undefined) {
-    type = fieldTypes.decimal(precision, value.scale);
-    decimalTypes.set(key, type);
-  }
-  return type;
-}
-
-/** Returns undefined if a literal cannot be decoded. The statement then bypasses the cache. */
-export function literalValues(normalizer: Normalizer): LiteralValues | undefined {
-  const { count, kinds } = normalizer;
-  const types = new Array<FieldType>(count);
-  const values = new Array<Datum>(count);
-  for (let slot = 0; slot < count; slot++) {
-    const value = normalizer.value(slot);
-    if (value === undefined) return undefined;
-    const kind = kinds[slot];
-    if (kind === LITERAL_KIND.integer) types[slot] = BIGINT;
-    else if (kind === LITERAL_KIND.bigInteger) types[slot] = UNSIGNED;
-    else if (kind === LITERAL_KIND.float) types[slot] = DOUBLE;
-    else if (kind === LITERAL_KIND.string) types[slot] = textType((value as string).length);
-    if (kind === LITERAL_KIND.decimal) {
-      const decimal = Decimal.parse(value as string);
-      if (decimal === undefined) return undefined;
-      types[slot] = decimalType(decimal);
-      values[slot] = decimal;
-    } else {
-      values[slot] = value;
-    }
-  }
-  return { types, values };
 }

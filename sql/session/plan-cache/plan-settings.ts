@@ -10,6 +10,7 @@
 import { LruCache } from '../../../base/index.ts';
 import type { Collation, Datum, FieldType, ResolveOptions, SqlMode, TypedValue } from '../../../engine/index.ts';
 import type { TemporaryTables } from '../../schema/temporary/temporary-tables.ts';
+import type { LiteralSlots } from '../../statement/literal-slots.ts';
 import type { PrivilegeRequirement } from '../../statement/required-privileges.ts';
 import type { StringParameters } from '../../statement/string-parameters.ts';
 import type { PlanBinding } from '../plan-bindings/plan-binding.ts';
@@ -64,6 +65,9 @@ export interface PlanSettings {
   readonly globalBindings: number;
   /** By lower-case name: the session's values of `PLAN_VARIABLES`. */
   readonly variables: ReadonlyMap<string, TypedValue>;
+  /** Whether plans are cached for statements that are sent as text, and for prepared ones. */
+  readonly cachesTexts: boolean;
+  readonly cachesPrepared: boolean;
 }
 
 /** The maximum number of distinct settings. Sessions that ask for evicted settings share no plans with earlier ones. */
@@ -81,6 +85,8 @@ function hasSettings(source: SettingsSource, settings: PlanSettings): boolean {
     source.countFoundRows === settings.countFoundRows &&
     source.collationConnection === settings.collationConnection &&
     source.prepared === settings.prepared &&
+    source.cachesTexts === settings.cachesTexts &&
+    source.cachesPrepared === settings.cachesPrepared &&
     source.sessionBindings === settings.sessionBindings &&
     source.globalBindings === settings.globalBindings;
   return (
@@ -109,8 +115,9 @@ export class PlanSettingsPool {
     const variables = new Map<string, TypedValue>(PLAN_VARIABLES.map((name) => [name, variable(name)]));
     const values = [...variables.values()].map(({ value }) => String(value));
     const { database, countFoundRows, collationConnection, prepared, sessionBindings, globalBindings } = fields;
-    const bindings = [sessionBindings, globalBindings];
-    const key = JSON.stringify([database, countFoundRows, collationConnection.name, values, prepared, bindings]);
+    const { cachesTexts, cachesPrepared } = fields;
+    const sources = [sessionBindings, globalBindings, cachesTexts, cachesPrepared];
+    const key = JSON.stringify([database, countFoundRows, collationConnection.name, values, prepared, sources]);
     let settings = this.#internedSettings.get(key);
     if (settings === undefined) {
       settings = {
@@ -123,6 +130,8 @@ export class PlanSettingsPool {
         globalBindings,
         id: ++this.#lastId,
         variables,
+        cachesTexts,
+        cachesPrepared,
       };
       this.#internedSettings.set(key, settings);
     }
@@ -156,6 +165,8 @@ export interface PlanRequest {
   userVariable(name: string): TypedValue;
   /** The types of `?` placeholders or extracted literals. A type is undefined if it is unknown, as during PREPARE. */
   readonly parameterTypes: readonly (FieldType | undefined)[];
+  /** Present if the plan cache has extracted the statement's literals. */
+  readonly literals?: LiteralSlots | undefined;
   /** The parameter values of the first execution, if known. */
   readonly parameterValues?: readonly Datum[] | undefined;
   /** Absent if the values of the placeholders are unknown. */

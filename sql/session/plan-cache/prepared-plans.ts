@@ -11,6 +11,19 @@ import type { StringParameters } from '../../statement/string-parameters.ts';
 import { MAX_PLANS_PER_STATEMENT, MAX_VALUE_SPECIFIC_PLANS } from './limits.ts';
 import type { PlanSettings } from './plan-settings.ts';
 
+/** Why a statement had to be planned. 'literals' also stands for the types of parameters and for the session's settings. */
+export type MissReason = 'new' | 'literals' | 'schema' | 'statistics' | 'selectivity' | 'uncacheable';
+
+/** The lookups of a server's plans, for texts and for prepared statements. */
+export class PlanCacheCounts {
+  readonly hits = { text: 0, prepared: 0 };
+  readonly misses = new Map<MissReason, number>();
+
+  miss(reason: MissReason): void {
+    this.misses.set(reason, (this.misses.get(reason) ?? 0) + 1);
+  }
+}
+
 /** A plan and the conditions for which it is valid. The plans of a statement form a list, newest first. */
 export interface CachedPlan {
   readonly plan: ExecutablePlan;
@@ -30,19 +43,24 @@ interface PlanLookupKey extends Pick<CachedPlan, 'settings'> {
 export function findCachedPlan(
   newest: CachedPlan | undefined,
   { planner, settings, parameters, values }: PlanLookupKey,
-): ExecutablePlan | undefined {
+): ExecutablePlan | MissReason {
+  let reason: MissReason = newest === undefined ? 'new' : 'literals';
   let forOtherValues: ExecutablePlan | undefined;
   let count = 0;
   for (let known = newest; known !== undefined; known = known.older) {
-    if (known.settings !== settings || known.plan.dependencies?.areCurrent(planner) !== true) continue;
+    if (known.settings !== settings) continue;
     if (!hasTypes(parameters, known.types) || !known.stringParameters.holdFor(values)) continue;
     const { plan } = known;
-    if (plan.fits === undefined || plan.fits(values)) return plan;
-    if (plan.isOutdated?.() === true) continue;
-    forOtherValues ??= plan;
-    count++;
+    if (plan.dependencies?.areCurrent(planner) !== true) reason = 'schema';
+    else if (plan.fits === undefined || plan.fits(values)) return plan;
+    else if (plan.isOutdated?.() === true) reason = 'statistics';
+    else {
+      reason = 'selectivity';
+      forOtherValues ??= plan;
+      count++;
+    }
   }
-  return count >= MAX_VALUE_SPECIFIC_PLANS ? forOtherValues : undefined;
+  return forOtherValues !== undefined && count >= MAX_VALUE_SPECIFIC_PLANS ? forOtherValues : reason;
 }
 
 function hasTypes(parameters: readonly BoundParameter[], types: readonly FieldType[]): boolean {

@@ -174,17 +174,19 @@ export class PlanRunner {
 
   #runToEnd(plan: ExecutablePlan, run: StatementRun, answer: ResultDestination): ValueOrPromise<void> {
     const outer = this.#running;
+    const isFromCache = plan.hasStarted === true;
+    plan.hasStarted = true;
     this.#running = run;
     try {
       const done =
         outer === undefined && this.#hasDoubtfulSettings(plan)
           ? this.#runWithConfirmedSettings(plan, run, answer)
           : this.#runAttempt(plan, run, answer, 1);
-      if (isPromise(done)) return done.finally(() => this.#endStatement(plan, outer));
-      this.#endStatement(plan, outer);
+      if (isPromise(done)) return done.finally(() => this.#endStatement(plan, outer, isFromCache));
+      this.#endStatement(plan, outer, isFromCache);
       return done;
     } catch (error) {
-      this.#endStatement(plan, outer);
+      this.#endStatement(plan, outer, isFromCache);
       throw error;
     }
   }
@@ -212,8 +214,9 @@ export class PlanRunner {
     return this.#runAttempt(plan, run, answer, 1);
   }
 
-  #endStatement(plan: ExecutablePlan, outer: StatementRun | undefined): void {
+  #endStatement(plan: ExecutablePlan, outer: StatementRun | undefined, isFromCache: boolean): void {
     const run = this.#running as StatementRun;
+    this.#session.state.planning.isLastPlanFromCache = isFromCache;
     this.#session.state.planning.isLastPlanFromBinding = plan.isFromBinding === true;
     this.#running = outer;
     const counter = outer ?? this;

@@ -27,6 +27,7 @@ import type { ServerStatus } from '../monitoring/server-status.ts';
 import type { StatementSummaries } from '../monitoring/statement-summaries.ts';
 import type { BindingStore } from '../plan-bindings/binding-store.ts';
 import type { PlanCache } from '../plan-cache/plan-cache.ts';
+import type { PlanCacheCounts } from '../plan-cache/prepared-plans.ts';
 import type { PreparedTextCache } from '../plan-cache/prepared-texts.ts';
 import type { RunningStatementMemory } from '../plan-cache/running-statement-memory.ts';
 import type { BinlogSettingsStore } from '../replication/binlog-variables.ts';
@@ -94,6 +95,7 @@ export interface ServerContext extends Required<ServerServices> {
   /** The other gateways on the same storage; undefined when there are none. */
   readonly gateways: GatewayGroup | undefined;
   readonly sharedPlans: PlanCache;
+  readonly planCacheCounts: PlanCacheCounts;
   readonly bindings: BindingStore;
   /** It can be shared, because each use completes without yielding. */
   readonly normalizer: Normalizer;

@@ -35,6 +35,7 @@ export function createSessionState(session: Session): SessionState {
     ['error_count', () => state.previousErrorCount],
     ['last_insert_id', () => state.lastInsertId],
     ['last_plan_from_binding', () => Number(state.planning.isLastPlanFromBinding)],
+    ['last_plan_from_cache', () => Number(state.planning.isLastPlanFromCache)],
     ['identity', () => state.lastInsertId],
     ['max_user_connections', () => login.limits?.maxConnections ?? server.globals.number('max_user_connections')],
     ['collation_database', () => databaseCollation(session).name],

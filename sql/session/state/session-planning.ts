@@ -17,6 +17,8 @@ export interface SharedPlanningContext {
 export class SessionPlanning {
   /** `last_plan_from_binding`: the last statement with a plan took its hints from a binding. */
   isLastPlanFromBinding = false;
+  /** `last_plan_from_cache`: the last statement with a plan did not have to make it. */
+  isLastPlanFromCache = false;
   readonly #source: SessionState;
   readonly #sharedContext: SharedPlanningContext;
   #settings: PlanSettings | undefined;
@@ -38,6 +40,8 @@ export class SessionPlanning {
     this.#settings = this.#sharedContext.settings.get({
       sessionBindings: usesBindings ? this.#bindings.id : 0,
       globalBindings: usesBindings ? globalBindings : 0,
+      cachesTexts: this.#source.variables.getByName('tidb_enable_non_prepared_plan_cache') === 1,
+      cachesPrepared: this.#source.variables.getByName('tidb_enable_prepared_plan_cache') === 1,
       database: this.#source.database,
       countFoundRows: this.#sharedContext.countFoundRows,
       sqlMode: this.#source.sqlMode,

@@ -242,6 +242,7 @@ export class SessionState {
     this.overridesDatabaseCollation = false;
     this.planning.useBindings(NO_BINDINGS);
     this.planning.isLastPlanFromBinding = false;
+    this.planning.isLastPlanFromCache = false;
     this.userVariables.clear();
     this.lastInsertId = 0;
     this.rowCount = 0;

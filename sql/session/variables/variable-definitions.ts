@@ -340,6 +340,7 @@ large_page_size|g|int!|0|0|4294967295
 large_pages|g|bool!|OFF
 last_insert_id|s|int|0|0|18446744073709551615
 last_plan_from_binding|s|bool!|OFF
+last_plan_from_cache|s|bool!|OFF
 lc_messages|b|str|en_US
 lc_messages_dir|g|str!|
 lc_time_names|b|str|en_US
@@ -652,6 +653,8 @@ terminology_use_previous|b|enum|NONE|NONE,BEFORE_8_0_26,BEFORE_8_2_0
 thread_cache_size|g|int|9|0|16384
 thread_handling|g|enum!|one-thread-per-connection|one-thread-per-connection,no-threads,loaded-dynamically
 thread_stack|g|int!|1048576|131072|18446744073709550592
+tidb_enable_non_prepared_plan_cache|b|bool|ON
+tidb_enable_prepared_plan_cache|b|bool|ON
 tidb_gc_life_time|g|str|10m0s
 tidb_gc_max_wait_time|g|int|86400|600|31536000
 tidb_isolation_read_engines|b|str|tikv,tiflash,tidb

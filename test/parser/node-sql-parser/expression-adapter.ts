@@ -183,9 +183,9 @@ export abstract class ExpressionAdapter {
       case 'column_ref':
         return this.#column(node);
       case 'null':
-        return { kind: 'null', start: 0, end: 0 };
+        return { kind: 'null', slot: -1, start: 0, end: 0 };
       case 'bool':
-        return { kind: 'boolean', value: node['value'] === true, start: 0, end: 0 };
+        return { kind: 'boolean', slot: -1, value: node['value'] === true, start: 0, end: 0 };
       case 'case':
         return this.#case(node);
       case 'cast':

@@ -90,16 +90,16 @@ test('EXPLAIN ANALYZE says why an operator above a columnar scan falls back to r
 
 test('a repeated columnar query is not planned again, also with a leading comment, a hint or a final newline', async () => {
   await client.query("set tidb_isolation_read_engines = 'tiflash'");
-  const cache = server.sql.context.sharedPlans;
+  const cache = server.sql.context.planCacheCounts;
   for (const textOf of [
     (id: number) => `-- user ${id}\nselect count(*) c from t where id < ${id}`,
     (id: number) => `select /*+ read_from_storage(tiflash[t]) */ count(*) c from t where id < ${id}`,
     (id: number) => `select count(g) c from t where id < ${id};\n`,
   ]) {
     await client.query(textOf(10));
-    const { hits } = cache;
+    const hits = cache.hits.text;
     assert.deepEqual(await rowsOf(client, textOf(11)), [{ c: 11 }]);
-    assert.equal(cache.hits, hits + 1, textOf(11));
+    assert.equal(cache.hits.text, hits + 1, textOf(11));
   }
 });
 

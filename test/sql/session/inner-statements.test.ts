@@ -30,7 +30,7 @@ function withBody(harness: SqlHarness, body: Body): void {
     isWrite: plan.isWrite,
     needs: plan.needs,
     cacheable: false,
-    fixedSlots: [],
+    literalUses: [],
     execute: (context) => {
       const runBody = (): ValueOrPromise<void> =>
         (session.programs as SessionPrograms).runNested(() => {

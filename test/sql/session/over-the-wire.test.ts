@@ -44,7 +44,7 @@ test('rows are written and read through text and prepared statements', async () 
 });
 
 test('a cached plan never uses the literals of an earlier statement', async () => {
-  const hits = server.sql.context.sharedPlans.hits;
+  const hits = server.sql.context.planCacheCounts.hits.text;
   for (const [sql, value] of [
     ['SELECT 1 AS x', 1],
     ['SELECT 2 AS x', 2],
@@ -66,7 +66,7 @@ test('a cached plan never uses the literals of an earlier statement', async () =
     assert.deepEqual(await rowsOf(connection, sql), [{ x: value }], sql);
     assert.deepEqual(await rowsOf(connection, sql), [{ x: value }], sql);
   }
-  assert.ok(server.sql.context.sharedPlans.hits >= hits + 8);
+  assert.ok(server.sql.context.planCacheCounts.hits.text >= hits + 8);
 });
 
 test('a schema change invalidates cached plans', async () => {

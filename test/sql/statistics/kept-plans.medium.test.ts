@@ -30,10 +30,10 @@ after(() => sql.close());
 
 /** Whether a plan was there. */
 async function isKept(query: string): Promise<boolean> {
-  const plans = sql.session.session.plans.cache;
-  const before = plans.hits;
+  const plans = sql.session.session.server.planCacheCounts;
+  const before = plans.hits.text;
   await sql.query(query);
-  return plans.hits > before;
+  return plans.hits.text > before;
 }
 
 test('a rare value and a common value get separate cached plans', async () => {
@@ -55,10 +55,10 @@ test('a statement has a bounded number of cached plans, however its values diffe
   const query = (low: number, high: number): string =>
     `SELECT COUNT(*) FROM wide WHERE a < ${low * 60} AND b < ${high * 60} AND c < ${(low + high) * 30}`;
   for (const low of sizes) for (const high of sizes) await sql.query(query(low, high));
-  const plans = sql.session.session.plans.cache;
-  const before = plans.misses;
+  const plans = sql.session.session.server.planCacheCounts;
+  const before = new Map(plans.misses);
   for (const low of sizes) for (const high of sizes) await sql.query(query(low, high));
-  assert.equal(plans.misses, before);
+  assert.deepEqual(plans.misses, before);
 });
 
 test('a prepared statement reuses its earlier plan for values of similar selectivity', async () => {

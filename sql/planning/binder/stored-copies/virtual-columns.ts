@@ -58,7 +58,7 @@ function bindDefinition(
     block,
     clause: 'field list',
     applies: [],
-    fixLiterals: true,
+    literals: 'constant',
   });
   return binder.bind(parseExpression(text));
 }
