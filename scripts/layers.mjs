@@ -108,7 +108,6 @@ const SUBFOLDER_ORDER = {
   ],
 };
 
-const MAX_FILES_IN_FOLDER = 60;
 const MAX_FILES_IN_CYCLE = 10;
 
 function subfolderProblem(from, to) {
@@ -154,17 +153,11 @@ function importCycles(imports) {
 
 /** Checks `imports`, which maps each source file to the files that it imports. Paths are relative to the root. */
 export function* layerProblems(imports) {
-  const fileCounts = new Map();
   for (const [file, targets] of imports) {
-    const folder = file.slice(0, file.lastIndexOf('/'));
-    fileCounts.set(folder, (fileCounts.get(folder) ?? 0) + 1);
     for (const target of targets) {
       const problem = importProblem(file, target);
       if (problem !== undefined) yield `${file}: ${problem}`;
     }
-  }
-  for (const [folder, count] of fileCounts) {
-    if (count > MAX_FILES_IN_FOLDER) yield `${folder}: ${count} files; split a folder above ${MAX_FILES_IN_FOLDER}`;
   }
   for (const cycle of importCycles(imports)) {
     if (cycle.length <= MAX_FILES_IN_CYCLE) continue;

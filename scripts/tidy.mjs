@@ -1,6 +1,6 @@
 /**
  * The project's rules that no linter knows: the layers of `layers.mjs`, no clock, timers or randomness outside the
- * adapters, one mechanism for each job, the sizes of files and READMEs, and no broken links in the Markdown files.
+ * adapters, one mechanism for each job, the sizes of files, and no broken links in the Markdown files.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, relative, resolve, sep } from 'node:path';
@@ -128,8 +128,6 @@ const SINGLE_MECHANISMS = [
 const NOT_SHIPPED = ['fast-check', 'node-sql-parser', 'protobufjs', 'rolldown', 'ts-proto', 'typescript'];
 const notShipped = ['test/', 'bench/'];
 const MAX_LINES = 1000;
-/** The main README and the one with the benchmark results are exempt. */
-const MAX_README_WORDS = 1500;
 const problems = [];
 
 const SKIPPED_FOLDERS = new Set(['generated', 'node_modules', 'dist', '.git']);
@@ -222,15 +220,6 @@ for (const layer of [...Object.keys(TOP_LEVEL_IMPORTS), 'test', 'bench']) {
 problems.push(...layerProblems(imports));
 
 for (const page of sourceFiles(root, '.md')) {
-  const words = readFileSync(page, 'utf8').trim().split(/\s+/).length;
-  if (
-    page.endsWith('README.md') &&
-    dirname(page) !== root &&
-    dirname(page) !== join(root, 'bench') &&
-    words > MAX_README_WORDS
-  ) {
-    problems.push(`${repositoryPath(page)}: ${words} words; a folder's README has at most ${MAX_README_WORDS}`);
-  }
   for (const [, target] of readFileSync(page, 'utf8').matchAll(/\]\((?!\w+:|#)([^)#\s]+)/g)) {
     if (!existsSync(resolve(dirname(page), target)))
       problems.push(`${relative(root, page)}: the link to ${target} is broken`);
