@@ -8,7 +8,7 @@ import type { BinlogNode } from '../binlog-node.ts';
 import { secondsOf } from '../files/checkpoint.ts';
 import type { LogFiles } from '../files/log-files.ts';
 import { MAIN_LOG } from '../files/log-names.ts';
-import { rebuildDirectoryOf } from '../files/rebuilt-files.ts';
+import { isCopyComplete, rebuildDirectoryOf } from '../files/rebuilt-files.ts';
 import { sideLogDirectory } from '../side-logs.ts';
 import { copyLogFromPeer, type PeerBinlogNodes } from '../take-over.ts';
 
@@ -33,7 +33,6 @@ const WAIT_LIMIT_MS = 60_000;
 export async function rebuildLog(options: RebuildOptions): Promise<void> {
   const { env, node } = options;
   const log = options.files.name;
-  const openFiles = (): LogFiles | undefined => node.openLogs.find(({ name }) => name === log);
   const directory = rebuildDirectoryOf(log === MAIN_LOG ? node.directory : sideLogDirectory(node, log));
   // The log continues from the moment at which the copy began, however long that takes.
   await withResource(node.retainHistory(), async () => {
@@ -43,9 +42,12 @@ export async function rebuildLog(options: RebuildOptions): Promise<void> {
       await env.disk.remove(directory).catch(reportIfBug);
       throw error;
     }
-    const replaced = openFiles();
-    await node.reopen(log);
-    await waitUntil(options, `${log} does not open`, async () => ![undefined, replaced].includes(openFiles()));
+    // A log that was being opened when the copy ended has its former files, and must be reopened once more.
+    await waitUntil(options, `${log} does not open`, async () => {
+      if (!(await isCopyComplete(env.disk, directory))) return node.openLogs.some(({ name }) => name === log);
+      await node.reopen(log);
+      return false;
+    });
   });
 }
 

@@ -4,6 +4,7 @@
  */
 
 import { dirname } from 'node:path';
+import type { Disk } from '../../base/index.ts';
 import { ignoreDamage } from '../format/event-reader.ts';
 import { readCheckpoint } from './checkpoint.ts';
 import { fileNumbers, type LogDirectory } from './listed-files.ts';
@@ -12,11 +13,15 @@ export function rebuildDirectoryOf(directory: string): string {
   return `${directory}-rebuilt`;
 }
 
+export async function isCopyComplete(disk: Disk, rebuildDirectory: string): Promise<boolean> {
+  return (await readCheckpoint(disk, rebuildDirectory).catch(ignoreDamage)) !== undefined;
+}
+
 /** Does nothing unless a complete copy exists. The former files are kept, because they may have been the right ones. */
 export async function installRebuiltFiles(log: LogDirectory): Promise<void> {
   const { disk, directory, logger } = log;
   const rebuilt = rebuildDirectoryOf(directory);
-  if ((await readCheckpoint(disk, rebuilt).catch(ignoreDamage)) === undefined) return;
+  if (!(await isCopyComplete(disk, rebuilt))) return;
   const replaced = `${directory}-replaced`;
   await disk.makeDirectory(directory);
   if ((await fileNumbers(log)).length > 0) {

@@ -1,10 +1,12 @@
 /** Tests how binlog nodes find a difference between their files, stop serving, and are rebuilt. */
 
 import assert from 'node:assert/strict';
+import { EventEmitter, once } from 'node:events';
 import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { type Disk, pause, realEnv } from '../../../base/index.ts';
+import { LogFiles } from '../../../binlog/files/log-files.ts';
 import { checkBinlogs, rebuildBinlogs } from '../../../cli/ctl/binlog.ts';
 import { openSql } from '../../../sql/index.ts';
 import type { ChangeFeed } from '../../../tikv-lite/index.ts';
@@ -193,6 +195,32 @@ test('of two nodes, the one with a damaged file loses', async (t) => {
   await checkBinlogs(cluster.ctl);
   assert.deepEqual(await cluster.states(), ['majority', 'outvoted']);
   assert.deepEqual(cluster.statesOf(await rebuildBinlogs(cluster.ctl, undefined)), ['identical', 'identical']);
+});
+
+test('a rebuild installs its copy even if the log was being opened when the copy ended', async (t) => {
+  const cluster = await openCluster(t, 'rrw');
+  const { node } = cluster.nodes[2];
+  assert.deepEqual(await cluster.states(), ['majority', 'majority', 'outvoted']);
+  await cluster.nextSecond();
+  const [open, reopen] = [LogFiles.open.bind(LogFiles), node.reopen.bind(node)];
+  const replaceFile = realEnv.disk.replaceFile.bind(realEnv.disk);
+  const openings = new EventEmitter();
+  t.mock.method(realEnv.disk, 'replaceFile', async (path: string, contents: Uint8Array) => {
+    if (path.endsWith(join('node2-rebuilt', 'checkpoint.json'))) {
+      t.mock.method(LogFiles, 'open').mock.mockImplementationOnce(async (options) => {
+        openings.emit('begun');
+        await once(openings, 'missed');
+        return open(options);
+      });
+      await Promise.all([once(openings, 'begun'), reopen('binlog')]);
+      t.mock.method(node, 'reopen', (name: string) => reopen(name).then(() => void openings.emit('missed')));
+    }
+    await replaceFile(path, contents);
+  });
+  const rebuilt = await rebuildBinlogs(cluster.ctl, undefined);
+  assert.deepEqual(cluster.statesOf(rebuilt), ['identical', 'identical', 'identical']);
+  assert.equal(openings.listenerCount('missed'), 0);
+  assert.ok((await cluster.firstFile('node2')).includes('planted'));
 });
 
 test('a comparison reads only what was logged since the last one', async (t) => {
