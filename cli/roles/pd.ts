@@ -104,8 +104,8 @@ function registerHealthMetrics(metrics: Metrics, member: ReplicatedPd): void {
     return new Map(REGION_FAULTS.map((fault) => [fault, counts?.[fault] ?? 0]));
   });
   const disk = member.replica.health;
-  exportMetric(metrics, 'shoal_pd_disk_full', () => Number(disk.report.trouble === 'disk-full'));
-  exportMetric(metrics, 'shoal_pd_disk_slow', () => Number(disk.report.trouble === 'disk-slow'));
+  exportMetric(metrics, 'shoal_pd_disk_full', () => Number(disk.diskFaults.isFull));
+  exportMetric(metrics, 'shoal_pd_disk_slow', () => Number(disk.diskFaults.isSlow));
   exportMetric(metrics, 'shoal_raft_log_sync_seconds', () => (disk.report.syncMs ?? Number.NaN) / 1000);
   let elections = 0;
   member.onLeadershipChange((driver) => {

@@ -53,6 +53,11 @@ export class MemberHealth {
     return this.#report;
   }
 
+  /** Unlike the report, which names only the worst trouble, this has each one of the disk. */
+  get diskFaults(): { readonly isFull: boolean; readonly isSlow: boolean } {
+    return { isFull: this.#isDiskFull.isOn, isSlow: this.#isDiskSlow.isOn };
+  }
+
   /** Whether the journal should be synced only to measure the disk. */
   get needsProbe(): boolean {
     return this.latency.needsProbe(this.#peerSyncLatenciesMs());
