@@ -253,9 +253,12 @@ export class RegionFeeds implements RegionObserver {
     this.#failRegistrations(new RegionError('region-not-found', regionId, 'the region is no longer on this store'));
   }
 
+  /** After a split or a merge the data is still here, and a backlog that began again each time might never be sent. */
   #failRegistrations(error: RegionError): void {
-    for (const registration of [...(this.#registrationsByRegion.get(error.regionId) ?? [])])
-      registration.stream.fail(registration, error);
+    for (const registration of [...(this.#registrationsByRegion.get(error.regionId) ?? [])]) {
+      if (error.kind === 'epoch-not-match') registration.stream.failAfterBacklog(registration, error);
+      else registration.stream.fail(registration, error);
+    }
   }
 
   // Timestamps.

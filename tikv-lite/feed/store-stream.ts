@@ -39,8 +39,8 @@ export class Registration {
   readonly coveredTs: Ts;
   holder: OpenTransaction | undefined;
   waitingBytes = 0;
-  /** New changes are dropped, and the registration ends once its backlog is sent. */
-  isCongested = false;
+  /** Once this is set, new changes are dropped, and the registration ends with this error when its backlog is sent. */
+  finalError: RegionError | undefined;
   isOver = false;
   /** The request covers all keys of the region. */
   readonly isWhole: boolean;
@@ -149,7 +149,7 @@ export class StoreStream {
   /** Starts to send the changes of a committed transaction from its locks, unless too many such scans are waiting. */
   scanLocks(registration: Registration, locked: DecidedLocks, open: () => Backlog): void {
     const others = new Set(Array.from(this.#lockScans, (scan) => scan.locked.startTs));
-    if (registration.isCongested || others.add(locked.startTs).size > MAX_SCANNED_TRANSACTIONS) return;
+    if (registration.finalError !== undefined || others.add(locked.startTs).size > MAX_SCANNED_TRANSACTIONS) return;
     const scan = {
       registration,
       locked,
@@ -163,7 +163,7 @@ export class StoreStream {
 
   /** Queues an applied entry of a registered region. */
   add(registration: Registration, write: AppliedWrite): void {
-    if (registration.isCongested) return;
+    if (registration.finalError !== undefined) return;
     this.#sendQueue.push({ registration, write, readFromLocks: registration.readFromLocks });
     this.#sendQueueBytes += write.sizeBytes;
     registration.waitingBytes += write.sizeBytes;
@@ -180,7 +180,7 @@ export class StoreStream {
     if (this.#isClosed || this.#queuedResolvedEvents > 0) return;
     const byTs = new Map<Ts, number[]>();
     for (const [requestId, registration] of this.registrations) {
-      if (registration.backlog !== undefined || registration.isCongested) continue;
+      if (registration.backlog !== undefined) continue;
       const state = stateOf(registration);
       if (state === undefined) continue;
       if (state.holder?.startTs !== registration.holder?.startTs) {
@@ -198,11 +198,26 @@ export class StoreStream {
     this.#queuedResolvedEvents = byTs.size;
   }
 
-  /** Sends the queued events and then the error. */
+  /**
+   * Sends the queued events and then the error. A backlog that was sent gets its resolved ts, so that a subscriber makes
+   * progress even if each of its registrations is short-lived.
+   */
   fail(registration: Registration, error: RegionError): void {
+    const { request, backlog, coveredTs, resolvedTs } = registration;
+    const { requestId } = request;
     this.#removeRegistration(registration);
-    this.enqueue({ kind: 'failed', requestId: registration.request.requestId, error });
+    if (backlog === undefined && coveredTs > resolvedTs) {
+      this.enqueue({ kind: 'resolved', requestIds: [requestId], ts: coveredTs });
+      this.#queuedResolvedEvents++;
+    }
+    this.enqueue({ kind: 'failed', requestId, error });
     this.flush();
+  }
+
+  /** Like `fail`, but first sends the rest of the backlog. */
+  failAfterBacklog(registration: Registration, error: RegionError): void {
+    if (registration.backlog === undefined) this.fail(registration, error);
+    else registration.finalError ??= error;
   }
 
   #removeRegistration(registration: Registration): void {
@@ -222,9 +237,8 @@ export class StoreStream {
     this.#sendQueueBytes -= largest.waitingBytes;
     largest.waitingBytes = 0;
     this.#sendQueue = this.#sendQueue.flatMap((item) => withoutRegistration(item, largest) ?? []);
-    largest.isCongested = true;
     this.#host.refused();
-    if (largest.backlog === undefined) this.fail(largest, congestedError(largest.regionId));
+    this.failAfterBacklog(largest, congestedError(largest.regionId));
   }
 
   /** Sends the queued events in steps, as fast as the subscriber takes them. */
@@ -345,11 +359,9 @@ export class StoreStream {
       return changes.length > 0 ? [{ kind: 'changes', requestId, changes }] : [];
     }
     registration.backlog = undefined;
-    this.#host.caughtUp(registration);
-    if (!registration.isCongested) return [{ kind: 'initialized', requestId }];
-    // Report the resolved ts of the backlog, so that a subscriber that never keeps up still makes progress.
-    this.fail(registration, congestedError(registration.regionId));
-    return [{ kind: 'resolved', requestIds: [requestId], ts: registration.coveredTs }];
+    if (registration.finalError === undefined) this.#host.caughtUp(registration);
+    else this.fail(registration, registration.finalError);
+    return [{ kind: 'initialized', requestId }];
   }
 }
 

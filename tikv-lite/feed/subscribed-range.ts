@@ -22,6 +22,8 @@ export class SubscribedRange {
   /** The region that was last seen there. */
   regionId: RegionId;
   resolvedTs: Ts;
+  /** The `withheldTs` of its last registration. It counts once the GC safe point has been checked. */
+  withheldTs: Ts | undefined;
   readonly delivered = new DeliveredVersions();
   /** The number of attempts since the last successful registration. */
   failures = 0;

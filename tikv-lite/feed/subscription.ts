@@ -219,10 +219,11 @@ export class Subscription implements FeedSubscription {
       const parts = this.#rangesToLocate.splice(0).sort((a, b) => (a.range.start < b.range.start ? -1 : 1));
       const safePoint = await this.#safePoint();
       if (safePoint === undefined) {
-        for (const part of parts) this.#retry(part, 'PD does not respond');
+        this.#retry(parts, 'PD does not respond');
         continue;
       }
       requireNotGarbageCollected(parts, safePoint);
+      this.#applyWithheldTimestamps(parts);
       const runs = adjacentRuns(parts);
       // The regions of a failed store are scattered over the key space, and one scan finds them all.
       const isScattered = runs.length > MAX_UNBATCHED_REGIONS && this.#stores.tikv === undefined;
@@ -232,6 +233,16 @@ export class Subscription implements FeedSubscription {
         for (const run of group) this.#registerRun(run, overlapping(regions, joinedRange(run)));
       }
     }
+  }
+
+  /** Keeps the progress of registrations that ended before their initial scan was checked against the safe point. */
+  #applyWithheldTimestamps(parts: readonly SubscribedRange[]): void {
+    const advancing = parts.filter(({ withheldTs }) => withheldTs !== undefined);
+    for (const part of advancing) {
+      part.resolve(part.withheldTs!);
+      part.withheldTs = undefined;
+    }
+    if (advancing.length > 0) void this.#handleEvents([]);
   }
 
   /** Returns undefined if the safe point is unavailable. */
@@ -261,19 +272,24 @@ export class Subscription implements FeedSubscription {
   }
 
   #retryLeaderlessRange(parts: readonly SubscribedRange[], range: KeyRange): void {
-    for (const rest of intersections(parts, range)) this.#retry(rest, 'PD knows no leader');
+    this.#retry(intersections(parts, range), 'PD knows no leader');
   }
 
-  #retry(part: SubscribedRange, reason: string, minDelayMs = 0): void {
-    this.#unregisteredRanges.add(part);
-    const delayMs = part.failures === 0 ? 0 : Math.min(MAX_RETRY_MS, BATCH_DELAY_MS * 2 ** (part.failures - 1));
-    part.failures++;
-    part.lastFailure = reason;
-    if (part.failures >= FAILURES_BEFORE_WARNING) this.#warn(part);
+  /** Parts that fail together are registered together. Otherwise each split would leave one more registration. */
+  #retry(parts: readonly SubscribedRange[], reason: string, minDelayMs = 0): void {
+    if (parts.length === 0) return;
+    const failures = parts.reduce((least, part) => Math.min(least, part.failures), Number.POSITIVE_INFINITY);
+    const delayMs = failures === 0 ? 0 : Math.min(MAX_RETRY_MS, BATCH_DELAY_MS * 2 ** (failures - 1));
+    for (const part of parts) {
+      this.#unregisteredRanges.add(part);
+      part.failures++;
+      part.lastFailure = reason;
+      if (part.failures >= FAILURES_BEFORE_WARNING) this.#warn(part);
+    }
     this.#timers.after(Math.max(delayMs, minDelayMs), () => {
       if (this.#closeReason !== undefined) return;
-      this.#rangesToLocate.push(part);
-      this.#startLocatingRegions();
+      for (const part of parts) this.#rangesToLocate.push(part);
+      this.#timers.nextTurn(() => this.#startLocatingRegions());
     });
   }
 
@@ -338,7 +354,10 @@ export class Subscription implements FeedSubscription {
   #unregister(registered: RegionSubscription, reason: string, minDelayMs = 0): void {
     this.#subscriptionsByRequestId.delete(registered.requestId);
     registered.close();
-    for (const part of registered.parts) this.#retry(part, reason, minDelayMs);
+    const { parts, isVerified, pending, withheldTs } = registered;
+    // On TiKV, rows below that timestamp may have been pending, and are discarded.
+    if (!isVerified && pending === undefined) for (const part of parts) part.withheldTs = withheldTs;
+    this.#retry(parts, reason, minDelayMs);
   }
 
   // Events from stores.
