@@ -6,7 +6,7 @@ import { planBinlog, runBinlog } from './binlog/run.ts';
 import { planCluster } from './cluster/faults.ts';
 import { NODE_MARKS, RANGE_MARKS, REGION_MARKS, TRANSACTION_MARKS } from './cluster/marks.ts';
 import { runRegions } from './cluster/regions-run.ts';
-import { runTransactions } from './cluster/transactions-run.ts';
+import { planHungDisks, runTransactions } from './cluster/transactions-run.ts';
 import { COLUMNAR_MARKS, runColumnar } from './columnar/run.ts';
 import { DRIVER_MARKS, planDrivers, runDrivers } from './drivers/run.ts';
 import { planHistory, runHistory } from './history/run.ts';
@@ -123,6 +123,13 @@ export const SCENARIOS: readonly Scenario[] = [
     plan: planCluster,
     run: (plan) => runTransactions(plan, { hasNodes: true }),
     marks: [...REGION_MARKS, ...TRANSACTION_MARKS, ...NODE_MARKS],
+  },
+  {
+    name: 'hung-disks',
+    seconds: 20,
+    plan: planHungDisks,
+    run: (plan) => runTransactions(plan, { hasNodes: true, hangsDisks: true }),
+    marks: [],
   },
 ];
 

@@ -9,7 +9,7 @@ import { rangeContains } from '../kv/key-tree.ts';
 import type { IngestRequest } from '../mvcc/commands/ingest.ts';
 import type { RegionService } from '../txn/region-service.ts';
 import { MAX_COMMIT_BACK_OFF_MS } from './back-off.ts';
-import { type ClientContext, newBackOff } from './client-context.ts';
+import { type ClientContext, fastPathResult, newBackOff } from './client-context.ts';
 import { backOffOrThrow, isRetryable, regionFailure } from './failures.ts';
 import { endOfBatch } from './region-groups.ts';
 import type { BulkWrite, BulkWriteOptions, CommitTsUpperBound, Storage, Transaction } from './storage.ts';
@@ -118,7 +118,7 @@ async function tryIngestInOneRequest(context: ClientContext, pairs: FixedWidthPa
   const { range, shortcuts }: RegionService = await context.router.locate(pairs.first);
   if (shortcuts?.ingestEven === undefined || !rangeContains(range, pairs.last)) return false;
   try {
-    if (!(await shortcuts.ingestEven(pairs))) return false;
+    if (!(await fastPathResult(context, shortcuts.ingestEven(pairs)))) return false;
   } catch (error) {
     if (!isRetryable(error)) throw regionFailure(error);
     return false;

@@ -9,6 +9,7 @@ import {
   type Timers,
   type Ts,
   type ValueOrPromise,
+  withTimeout,
 } from '../../base/index.ts';
 import type { TimestampOracle } from '../../pd/index.ts';
 import type { TikvDialect } from '../coprocessor/pushable.ts';
@@ -19,6 +20,7 @@ import type { HeartBeats } from './heart-beats.ts';
 import type { LockResolver } from './lock-resolver.ts';
 import type { IntentAttacher } from './locks/intent-attacher.ts';
 import type { RegionRouter } from './region-router.ts';
+import { CALL_TIMEOUT_MS } from './remote-region.ts';
 import type { RetryBudget } from './retry-budget.ts';
 import { SafePointLease } from './safe-point-lease.ts';
 import type { ReadOptions } from './storage.ts';
@@ -90,6 +92,14 @@ export function newBackOff(
 ): BackOff {
   const { timers, random, retries: budget } = context;
   return new BackOff({ timers, random, budget, limitMs, checkInterrupted });
+}
+
+/**
+ * Returns the result of a fast path, or undefined if the store of this node takes too long, because its disk may hang.
+ * The caller then sends an ordinary request, which can go to another store.
+ */
+export function fastPathResult<T>({ router, timers }: ClientContext, result: Promise<T>): Promise<T | undefined> {
+  return router.isRemote === true ? withTimeout(timers, CALL_TIMEOUT_MS, result) : result;
 }
 
 /**

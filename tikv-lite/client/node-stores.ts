@@ -44,6 +44,7 @@ const MIN_LOCAL_CALL_RATIO = 8;
 interface PendingCall {
   readonly deadlineMs: number;
   readonly reject: (error: unknown) => void;
+  isOverdue: boolean;
 }
 
 export interface NodeStoresOptions {
@@ -68,6 +69,8 @@ export class NodeStores implements StoreClient {
   readonly #clock: Clock;
   readonly #timers: Timers;
   readonly #pending = new GcFriendlySet<PendingCall>();
+  /** The number of calls that have timed out, and to which the store has still not replied. */
+  #overdueCalls = 0;
   #timer: TimerHandle | undefined;
   #yieldsAfterMs = 0;
   /** The numbers of calls at the start of the current window and of the one before it. */
@@ -141,7 +144,12 @@ export class NodeStores implements StoreClient {
   }
 
   isReachable(storeId: StoreId): boolean {
-    return storeId === this.#localStore.storeId || this.#remoteStores.isReachable?.(storeId) === true;
+    if (storeId === this.#localStore.storeId) return !this.isLocalStoreHanging;
+    return this.#remoteStores.isReachable?.(storeId) === true;
+  }
+
+  get isLocalStoreHanging(): boolean {
+    return this.#overdueCalls > 0;
   }
 
   /** Does not close the client for the other stores. */
@@ -155,19 +163,24 @@ export class NodeStores implements StoreClient {
   /** A write to a store whose disk hangs would otherwise never end, although another store has taken over. */
   #withDeadline<T>(reply: Promise<T>, context: RequestContext, deadlineMs: number): Promise<T> {
     return new Promise((resolve, reject) => {
-      const call = { deadlineMs, reject };
+      const call = { deadlineMs, reject, isOverdue: false };
       this.#pending.add(call);
       reply.then(
         (value) => {
-          this.#pending.delete(call);
+          this.#onReply(call);
           resolve(value);
         },
         (error: unknown) => {
-          this.#pending.delete(call);
+          this.#onReply(call);
           reject(toRetryableRegionError(error, context));
         },
       );
     });
+  }
+
+  #onReply(call: PendingCall): void {
+    if (call.isOverdue) this.#overdueCalls--;
+    this.#pending.delete(call);
   }
 
   #startTimer(nowMs: number): void {
@@ -184,6 +197,8 @@ export class NodeStores implements StoreClient {
     const { storeId } = this.#localStore;
     for (const call of [...this.#pending].filter(({ deadlineMs }) => deadlineMs <= nowMs)) {
       this.#pending.delete(call);
+      call.isOverdue = true;
+      this.#overdueCalls++;
       call.reject(new StoreUnreachableError(storeId, `store ${storeId} of this node did not respond in time`, true));
     }
   }

@@ -29,7 +29,7 @@ import type { PackedScanPage } from '../mvcc/packed-page.ts';
 import { LockedRead, type ReadTs, readTsOf, type ScanPage } from '../mvcc/read.ts';
 import type { RecordCount, RegionService } from '../txn/region-service.ts';
 import type { BackOff } from './back-off.ts';
-import { type ClientContext, newBackOff } from './client-context.ts';
+import { type ClientContext, fastPathResult, newBackOff } from './client-context.ts';
 import { type DagPage, type RegionDagExecutor, RegionDagStream, splitRangesAtRegion } from './dag-stream.ts';
 import { backOffAfterError, backOffOrThrow, isRetryable, type RetryableError, regionFailure } from './failures.ts';
 import { MAX_BATCH_BYTES } from './key-list-scanner.ts';
@@ -313,7 +313,7 @@ export class SnapshotReader implements Snapshot {
     }
   }
 
-  /** Returns undefined if a lock or a region error requires the slow path of `page`. */
+  /** Returns undefined if a lock, a region error or a timeout requires the slow path of `page`. */
   packedPage(range: KeyRange, limit: number): ValueOrPromise<PackedScanPage | undefined> {
     this.#context.garbage.require(this.#at.ts);
     const region = this.#locateFirstScanRegion(range, false);
@@ -324,7 +324,7 @@ export class SnapshotReader implements Snapshot {
         if (found === undefined) return undefined;
         return { rows: found.rows, rest: withRemainingRange({ pairs: [], rest: found.rest }, range, part, false).rest };
       });
-      return isPromise(page) ? page.catch(noneIfRetryable) : page;
+      return isPromise(page) ? fastPathResult(this.#context, page).catch(noneIfRetryable) : page;
     } catch (error) {
       return noneIfRetryable(error);
     }

@@ -28,7 +28,8 @@ export class Inbox {
   receive(message: RegionMessage, responses: RegionMessage[]): void {
     const { regionId, to } = message;
     if (to.storeId !== this.#dependencies.storeId) return;
-    this.#dependencies.clock.recordReceived(message.from.storeId);
+    // A store whose disk hangs still sends signals, which must not keep the followers of its leaders asleep.
+    if (message.message !== undefined) this.#dependencies.clock.recordReceived(message.from.storeId);
     if (message.health !== undefined)
       this.#dependencies.health.recordPeerStoreReport(message.from.storeId, message.health);
     const resident = this.#dependencies.peers.get(regionId);

@@ -141,6 +141,8 @@ export const MAX_PENDING_READ_INDEXES = 1024;
 export const PEER_DOWN_AFTER_MS = 10_000;
 /** The longest that a leader waits for its observers before it transfers leadership. */
 export const HANDOVER_MS = 1000;
+/** A leader does not transfer its leadership to a follower that takes longer to respond to a heartbeat. */
+export const TRANSFEREE_RESPONSE_MS = 1000;
 
 /** How long a store lacks PD, while a neighbour has it, before it gives up its leaders. It outlasts outdated reports. */
 export const PD_UNREACHABLE_AFTER_MS = 3500;

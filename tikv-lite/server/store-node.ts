@@ -14,7 +14,6 @@ import {
   NEWEST_FEATURE_VERSION,
   type PeerId,
   pause,
-  recoverWith,
   reportIfBug,
   type StoreId,
   type Ts,
@@ -47,6 +46,7 @@ import { SafeTimestamps } from '../txn/safe-timestamps.ts';
 import { StoreKvService } from '../txn/store-kv-service.ts';
 import { TikvOnlyService } from '../txn/tikv-only-service.ts';
 import { WriteQuota } from '../txn/write-quota.ts';
+import { DiskUsage } from './disk-usage.ts';
 import { HealthMonitor } from './health-monitor.ts';
 import { finishJoin, joinCluster } from './join-cluster.ts';
 import { largeEntrySupport } from './large-entry-support.ts';
@@ -147,13 +147,14 @@ async function assembleStoreNode(env: Env, options: StoreNodeOptions, bootstrap:
   const host = new RegionHost({ timers: env.timers, clock: env.clock, oracle: pd, deadlocks, lockTable, shortcuts });
   const checker = new SplitChecker({ timers: env.timers, limits: splitLimits, logger });
   const activity = options.transport === noTransport ? undefined : new ActivityMeter(env.clock, env.host);
+  const diskUsage = new DiskUsage(env, options.directory);
   const worker = new PdWorker({
     ...options,
     activity,
     clock: env.clock,
     timers: env.timers,
     descriptor: { ...storeDescriptorOf(env, options), storeId },
-    figures: () => usageOf(env, options.directory, store),
+    figures: () => usageOf(diskUsage, store),
     findSplitKeys: (region) => checker.findMiddle(region),
     expelled: (reason) => {
       if ((store?.regions.length ?? 0) > 0) options.expelled?.(reason);
@@ -264,13 +265,11 @@ export function storeDescriptorOf(
   };
 }
 
-async function usageOf(env: Env, directory: string, store: Store | undefined): Promise<StoreUsage> {
-  // A store whose disk has failed must still be able to report that.
-  const availableBytes = await env.disk.freeBytes(directory).catch(recoverWith(() => 0));
+async function usageOf(disk: DiskUsage, store: Store | undefined): Promise<StoreUsage> {
+  const { availableBytes, capacityBytes } = await disk.current();
   const usedBytes = store?.statistics.logBytes ?? 0;
   return {
-    capacityBytes:
-      (await env.disk.totalBytes?.(directory).catch(recoverWith(() => undefined))) ?? availableBytes + usedBytes,
+    capacityBytes: capacityBytes ?? availableBytes + usedBytes,
     availableBytes,
     usedBytes,
     sendingSnapshots: 0,

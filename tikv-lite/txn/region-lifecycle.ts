@@ -36,6 +36,8 @@ export class RegionLifecycle {
   #lockLoadSequence = 0;
   /** Callbacks that wait for the region to start serving. */
   readonly #servingWaiters: (() => void)[] = [];
+  /** Rejects the calls of `whileLeading`. */
+  readonly #longCalls = new Set<(error: RegionError) => void>();
   /**
    * Set if the store failed with a proposal in flight. After a restart the log may contain a commit that no lock here
    * represents, with a commit_ts below current reads, so all further requests are rejected.
@@ -95,6 +97,14 @@ export class RegionLifecycle {
     }
   }
 
+  /** Settles like `reply`, but rejects as soon as the leadership is lost. The command may then still be running. */
+  whileLeading<T>(reply: Promise<T>): Promise<T> {
+    return new Promise((resolve, reject) => {
+      this.#longCalls.add(reject);
+      void reply.then(resolve, reject).then(() => this.#longCalls.delete(reject));
+    });
+  }
+
   /**
    * Ends all lock waits as timeouts, and lets commands in progress finish. With `reason`, this store no longer leads the
    * region, and all requests fail with it.
@@ -102,6 +112,8 @@ export class RegionLifecycle {
   close(reason?: RegionError): void {
     this.#isClosed = true;
     this.#stopReason ??= reason;
+    if (reason?.kind === 'not-leader')
+      for (const reject of this.#longCalls) reject(new RegionError('stale-command', reason.regionId, reason.message));
     this.#context.waits.close(reason);
     this.#context.rangeLocks.lifetime.close();
     this.#context.reservations.close();

@@ -51,6 +51,15 @@ const MAX_REGIONS_IN_ERROR = 128;
 /** Bytes of one page of a scan; the caller asks for the rest. */
 const MAX_PAGE_BYTES = 4 << 20;
 
+/** Clients wait a minute for these calls. If the disk hangs, they must not do so after another store has taken over. */
+const LONG_CALLS: ReadonlySet<RegionMethod> = new Set([
+  'coprocessor',
+  'resolveLock',
+  'checkRanges',
+  'collectGarbage',
+  'destroyRange',
+]);
+
 export class StoreKvService implements KvService, OwnStore {
   readonly activity: ActivityMeter | undefined;
   readonly #store: ServedStore;
@@ -159,7 +168,10 @@ export class StoreKvService implements KvService, OwnStore {
   ): ValueOrPromise<RegionReply<M>> {
     try {
       const reply = this.#dispatch(kv, region, method, args) as ValueOrPromise<RegionReply<M>>;
-      return isPromise(reply) ? reply.catch((error: unknown) => Promise.reject(errorForClient(kv, error))) : reply;
+      if (!isPromise(reply)) return reply;
+      const lifecycle = LONG_CALLS.has(method) ? this.#host.region(kv.regionId)?.lifecycle : undefined;
+      const watched = lifecycle?.whileLeading(reply) ?? reply;
+      return watched.catch((error: unknown) => Promise.reject(errorForClient(kv, error)));
     } catch (error) {
       throw errorForClient(kv, error);
     }

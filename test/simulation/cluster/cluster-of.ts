@@ -6,7 +6,7 @@ import type { RunPlan } from '../support/plan.ts';
 import { shapeOf } from './churn.ts';
 import type { Schedule } from './pd-processes.ts';
 import type { StoreComponents } from './store-process.ts';
-import { ClusterWorld } from './world.ts';
+import { type ClusterOptions, ClusterWorld } from './world.ts';
 
 /** So small that the data of the workloads has several such regions. */
 const SMALL_REGIONS: Partial<SplitLimits> = {
@@ -20,10 +20,12 @@ const EAGER_SPREADING: Schedule = { hotRegionSplitLoad: 10, hotRegionCacheHits: 
 /** PD merges regions that are much smaller than that. */
 const EAGER_MERGING: Schedule = { splitMergeIntervalMs: 3000, maxMergeRegionBytes: 1 << 12, maxMergeRegionKeys: 6 };
 
+type ClusterKind = Pick<ClusterOptions, 'isTikvOnly' | 'hasNodes' | 'electionTimeoutMs'>;
+
 export function clusterOf(
   { seed }: RunPlan,
   components: Partial<StoreComponents> | undefined,
-  { isTikvOnly = false, hasNodes = false } = {},
+  { isTikvOnly = false, hasNodes = false, electionTimeoutMs }: ClusterKind = {},
 ): ClusterWorld {
   const { stores, schedule, churn } = shapeOf(seed);
   const dice = new SeededRandom(seed ^ 0x3c6ef372);
@@ -36,6 +38,7 @@ export function clusterOf(
     stores: hasNodes ? (stores === 5 ? 4 : 3) : stores,
     drivers: hasNodes ? 3 : 1,
     hasNodes,
+    electionTimeoutMs,
     cacheBytes,
     splitLimits: splitsEarly ? SMALL_REGIONS : {},
     regionHeartbeatSeconds: dice.below(2) === 0 ? 3 : 60,

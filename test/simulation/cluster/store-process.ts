@@ -36,6 +36,7 @@ import { LockTable } from '../../../tikv-lite/txn/lock-table.ts';
 import { CrashableEngine } from '../../tikv-lite/kv/crashable-engine.ts';
 import { FaultEngine } from '../../tikv-lite/kv/fault-engine.ts';
 import type { Fabric } from './fabric.ts';
+import { hangingWith } from './hanging-engine.ts';
 import type { Host } from './host.ts';
 import type { ClusterMarks } from './marks.ts';
 import type { PdProcesses } from './pd-processes.ts';
@@ -165,7 +166,8 @@ export class StoreProcess {
         splitLimits,
         regionHeartbeatSeconds,
         consistencyCheckSeconds: this.#options.consistencyCheckSeconds,
-        openEngine: () => Promise.resolve(this.#options.readsSlowly ? withSlowReads(engine, host) : engine),
+        openEngine: () =>
+          Promise.resolve(hangingWith(machine.disk, this.#options.readsSlowly ? withSlowReads(engine, host) : engine)),
         openLog: async (options) => {
           const opened = marks.log(components.log(await openRaftLog(options)));
           if (!keepsLogs) opened.regionsInOldSegments = () => new Set(opened.regionIds);

@@ -16,6 +16,7 @@ export interface MessageSink {
 export interface TransportOptions {
   readonly fabric: Fabric;
   readonly from: Host;
+  readonly electionTimeoutMs?: number | undefined;
   hostOf(storeId: StoreId): Host | undefined;
   sinkOf(storeId: StoreId): MessageSink | undefined;
   /** Sees every message before it travels. */
@@ -27,9 +28,12 @@ const CHUNK_TIMEOUT_MS = 5000;
 const SNAPSHOT_TIMEOUT_MS = 60_000;
 
 export class SimulatedStoreTransport implements StoreTransport {
+  readonly failureDetector: StoreTransport['failureDetector'];
   readonly #options: TransportOptions;
 
   constructor(options: TransportOptions) {
+    const { electionTimeoutMs } = options;
+    if (electionTimeoutMs !== undefined) this.failureDetector = { electionTimeoutMs, stallGraceMs: () => 0 };
     this.#options = options;
   }
 

@@ -3,10 +3,21 @@
  * are constantly reorganized and so small that most transactions span several. After healing, every workload must make
  * progress, replicas must converge, and the clients' histories are checked against the stored data.
  *
- * With `hasNodes`, each machine is a node, whose clients call its store and its PD member directly.
+ * With `hasNodes`, each machine is a node, whose clients call its store and its PD member directly. With `hangsDisks`,
+ * the only faults are disks that hang, one at a time, until all clients and the change feed have made progress.
  */
 
-import { type Key, keyOf, NEWEST_FEATURE_VERSION, NO_TS, reportIfBug } from '../../../base/index.ts';
+import {
+  defined,
+  type Key,
+  keyOf,
+  MIN_KEY,
+  NEWEST_FEATURE_VERSION,
+  NO_TS,
+  reportIfBug,
+  SeededRandom,
+  type StoreId,
+} from '../../../base/index.ts';
 import { localPdClient } from '../../../pd/index.ts';
 import { TransactionError } from '../../../tikv-lite/index.ts';
 import { regionKeyOf } from '../../../tikv-lite/raftstore/region-keys.ts';
@@ -33,6 +44,7 @@ import type { ClusterWorld } from './world.ts';
 export interface TransactionsOptions {
   readonly components?: Partial<StoreComponents>;
   readonly hasNodes?: boolean;
+  readonly hangsDisks?: boolean;
   /** How long transactions hesitate at most between their locks and their end, in milliseconds. */
   readonly longestHesitationMs?: number | undefined;
   /** How long a client thinks at most between two transactions, in milliseconds. By default the seed chooses. */
@@ -52,6 +64,12 @@ const FEED_LIMIT_MS = 60_000;
 /** After so much time every lock of a dead client has expired, whatever the clocks did. */
 const LOCK_LIFETIME_MS = 60_000;
 
+/** The longest time that a client or the change feed may stand still while one disk hangs. */
+const HUNG_DISK_LIMIT_MS = 18_000;
+const HUNG_DISK_CHECKS = 3;
+const SECONDS_PER_HUNG_DISK = 10;
+const LONG_ELECTION_TIMEOUT_MS = 3000;
+
 const SPLIT_KEYS: readonly Key[] = [
   'bank/2',
   'bank/3',
@@ -65,6 +83,17 @@ const SPLIT_KEYS: readonly Key[] = [
   'unique/2/',
 ].map((key) => regionKeyOf(keyOf(key)));
 
+/** The plan has one fault for each period. A fault lasts as long as its checks take. */
+export function planHungDisks(seed: number, seconds: number): RunPlan {
+  const random = new SeededRandom(seed);
+  const faults = Array.from({ length: Math.ceil(seconds / SECONDS_PER_HUNG_DISK) }, (_, at) => ({
+    atMs: at * SECONDS_PER_HUNG_DISK * 1000,
+    kind: 'hung-disk',
+    dice: random.below(2 ** 31),
+  }));
+  return { seed, seconds, faults };
+}
+
 export function runTransactions(plan: RunPlan, options: TransactionsOptions = {}): Promise<Outcome> {
   const run = new TransactionsRun(plan, options);
   return outcomeOf(plan.seed, run.cluster.trace, run, () => run.run());
@@ -76,7 +105,8 @@ class TransactionsRun {
   readonly #clients: readonly ClientProcess[];
   readonly #workloads: readonly Workload[];
   readonly #thinkingMs: number;
-  readonly #steps = new Map<Workload, number>();
+  readonly #hangsDisks: boolean;
+  readonly #steps = new Map<Workload | ClientProcess, number>();
   /** Half of the seeds have a CDC subscriber. In the others, nothing holds back GC. */
   #feed: FeedProcess | undefined;
   #acknowledged = 0;
@@ -86,12 +116,15 @@ class TransactionsRun {
   #isCheckingRecords = false;
   #clientsRun = true;
 
-  constructor(plan: RunPlan, { components, longestHesitationMs, thinkingMs, hasNodes = false }: TransactionsOptions) {
+  constructor(plan: RunPlan, options: TransactionsOptions) {
+    const { components, longestHesitationMs, thinkingMs, hasNodes = false, hangsDisks = false } = options;
     this.#plan = plan;
-    this.cluster = clusterOf(plan, components, { hasNodes });
+    this.#hangsDisks = hangsDisks;
+    const electionTimeoutMs = hangsDisks && plan.seed % 3 === 2 ? LONG_ELECTION_TIMEOUT_MS : undefined;
+    this.cluster = clusterOf(plan, components, { hasNodes, electionTimeoutMs });
     const { cluster } = this;
     const { random, fabric, pd, world } = cluster;
-    const chosenMs = [200, 800, 3000][random.below(3)] ?? 400;
+    const chosenMs = [200, 800, 3000][random.below(hangsDisks ? 2 : 3)] ?? 400;
     this.#thinkingMs = thinkingMs ?? chosenMs;
     const keyBytes = random.below(3) === 0 ? LONG_KEY_BYTES : 0;
     this.#workloads = [
@@ -130,7 +163,7 @@ class TransactionsRun {
     const { cluster } = this;
     await cluster.start();
     if (cluster.nodes.length > 0) await this.#activateFeatures();
-    if (this.#plan.seed % 2 === 1) this.#feed = new FeedProcess(cluster, NO_TS);
+    if (this.#plan.seed % 2 === 1 || this.#hangsDisks) this.#feed = new FeedProcess(cluster, NO_TS);
     for (const client of this.#clients) client.boot();
     this.#look();
     await this.#setUp();
@@ -139,6 +172,8 @@ class TransactionsRun {
       maxRegions: 12,
       longestCalmMs: 1500,
       ...shapeOf(this.#plan.seed).churn,
+      // A region that is left with two voters cannot tolerate a hung disk.
+      ...(this.#hangsDisks && { merges: true, movesReplicas: false }),
     });
     for (const client of this.#clients) this.#start(client);
     for (const client of this.#clients) this.#restartWithNode(client);
@@ -146,16 +181,42 @@ class TransactionsRun {
       cluster,
       churn,
       this.#clients.map(({ host }) => host),
-      this.#plan.faults,
+      this.#hangsDisks ? [] : this.#plan.faults,
     );
     if (cluster.nodes.length === 0) this.#crashClients();
-    await cluster.run(this.#plan.seconds * 1000);
+    if (!this.#hangsDisks) await cluster.run(this.#plan.seconds * 1000);
+    else for (const { dice } of this.#plan.faults) await this.#hangDisk(new SeededRandom(dice));
     cluster.trace.note('healed');
     churn.stop();
     faults.end();
     cluster.restartAll();
-    await this.#requireProgress();
+    await this.#requireProgress(PROGRESS_LIMIT_MS, 'after everything healed');
     await this.#verify();
+  }
+
+  async #hangDisk(random: SeededRandom): Promise<void> {
+    const { cluster } = this;
+    await cluster.run(random.below(SECONDS_PER_HUNG_DISK * 1000));
+    const { host, storeId } = defined(cluster.stores[random.below(cluster.stores.length)], 'there are stores');
+    const holdsReads = random.below(3) > 0;
+    cluster.trace.note(`the disk of ${host.name} hangs${holdsReads ? ', also for reads' : ''}`);
+    host.machine.disk.hang({ holdsReads });
+    this.#sendLeadersTo(storeId);
+    for (let checks = 0; checks < HUNG_DISK_CHECKS; checks++) {
+      await this.#requireProgress(HUNG_DISK_LIMIT_MS, `while the disk of ${host.name} hangs`);
+      await this.#untilFeedIsCurrent(HUNG_DISK_LIMIT_MS);
+    }
+    cluster.trace.note(`the disk of ${host.name} recovers`);
+    host.machine.disk.resume();
+  }
+
+  /** PD's schedulers do so too, for as long as they know of no trouble. */
+  #sendLeadersTo(storeId: StoreId): void {
+    const { driver } = this.cluster.pd;
+    for (const { region } of driver?.scanRegions({ start: MIN_KEY }, 0) ?? []) {
+      const operator = { kind: 'transfer-leader', regionId: region.regionId, storeId } as const;
+      if (driver !== undefined) localPdClient(driver).ask({ kind: 'add-operator', operator }).catch(reportIfBug);
+    }
   }
 
   /** A SQL layer would do this. Nodes read their followers only afterwards. */
@@ -199,7 +260,8 @@ class TransactionsRun {
       await pause(session, this.#thinkingMs);
       const before = this.#acknowledged;
       await workload.step(session);
-      if (this.#acknowledged > before) this.#steps.set(workload, (this.#steps.get(workload) ?? 0) + 1);
+      if (this.#acknowledged === before) continue;
+      for (const worker of [workload, client]) this.#steps.set(worker, (this.#steps.get(worker) ?? 0) + 1);
     }
   }
 
@@ -276,6 +338,13 @@ class TransactionsRun {
 
   /** Checks that the feed delivers all changes soon after the writes stop. */
   async #requireFeed(): Promise<void> {
+    if (this.#feed === undefined) return;
+    await this.#untilFeedIsCurrent(FEED_LIMIT_MS);
+    this.cluster.trace.note(`the feed told ${this.#feed.check.count} versions`);
+    await this.#feed.check.requireContents(clusterRecords(this.cluster));
+  }
+
+  async #untilFeedIsCurrent(limitMs: number): Promise<void> {
     const { cluster } = this;
     const feed = this.#feed;
     const session = this.#clients[0] && this.#session(this.#clients[0]);
@@ -286,29 +355,26 @@ class TransactionsRun {
       isReached = true;
     };
     reach().catch((error: unknown) => cluster.fail(error));
-    const reached = await cluster.run(FEED_LIMIT_MS, () => isReached);
+    const reached = await cluster.run(limitMs, () => isReached);
     const { holdUp, resolvedTs } = feed.subscription;
-    const state = (): string => `${resolvedTs}, region ${holdUp?.regionId}, ${holdUp?.transaction?.startTs}`;
-    check(reached, () => `the feed does not get on within ${FEED_LIMIT_MS} ms: ${state()}`);
-    cluster.trace.note(`the feed told ${feed.check.count} versions`);
-    await feed.check.requireContents(clusterRecords(cluster));
+    const why = (): string => `it is at ${resolvedTs}, held up by ${holdUp?.cause}; ${state(cluster)}`;
+    check(reached, () => `the feed does not get on within ${limitMs} ms: ${why()}`);
   }
 
-  async #requireProgress(): Promise<void> {
+  async #requireProgress(limitMs: number, when: string): Promise<void> {
     const before = new Map(this.#steps);
-    const hasMoved = (workload: Workload): boolean =>
-      (this.#steps.get(workload) ?? 0) - (before.get(workload) ?? 0) >= PROGRESS_STEPS;
+    const hasMoved = (worker: Workload | ClientProcess): boolean =>
+      (this.#steps.get(worker) ?? 0) - (before.get(worker) ?? 0) >= PROGRESS_STEPS;
+    const workers = [...this.#workloads, ...this.#clients];
     const { cluster } = this;
-    const reached = await cluster.run(
-      PROGRESS_LIMIT_MS,
-      () => this.#workloads.every(hasMoved) && leaderless(cluster) === undefined,
-    );
+    const reached = await cluster.run(limitMs, () => workers.every(hasMoved) && leaderless(cluster) === undefined);
     const stuck = (): string =>
       [
         ...this.#workloads.filter((one) => !hasMoved(one)).map(({ name }) => name),
+        ...this.#clients.filter((one) => !hasMoved(one)).map(({ host }) => host.name),
         leaderless(cluster) ?? state(cluster),
       ].join(', ');
-    check(reached, () => `no progress within ${PROGRESS_LIMIT_MS} ms after everything healed: ${stuck()}`);
+    check(reached, () => `no progress within ${limitMs} ms ${when}: ${stuck()}`);
   }
 
   #unreadable({ name }: Workload, { message }: TransactionError): CheckFailed {

@@ -37,6 +37,8 @@ export interface ClusterOptions {
   readonly isTikvOnly?: boolean | undefined;
   /** Each store is part of a node, and the members of a PD group are on the first nodes. */
   readonly hasNodes?: boolean | undefined;
+  /** The election timeout of the regions, if it is longer than the default. */
+  readonly electionTimeoutMs?: number | undefined;
 }
 
 /** A process cannot start yet because its dependencies are down. It is restarted later. */
@@ -127,6 +129,7 @@ export class ClusterWorld {
     const { cacheBytes, splitLimits, regionHeartbeatSeconds, keepsLogs, components } = this.#options;
     const transport = new SimulatedStoreTransport({
       fabric,
+      electionTimeoutMs: this.#options.electionTimeoutMs,
       from: host,
       hostOf: (id) => this.store(id)?.host,
       sinkOf: (id) => this.store(id),
@@ -310,6 +313,7 @@ export class ClusterWorld {
       if (host.machine.events.isFrozen) host.machine.events.thaw();
       host.machine.disk.capacityBytes = Number.MAX_SAFE_INTEGER;
       host.machine.disk.slowdown = 1;
+      host.machine.disk.resume();
       host.machine.disk.stopFailing();
     }
     for (const store of this.stores) store.life?.engine.heal();

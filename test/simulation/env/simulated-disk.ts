@@ -93,6 +93,7 @@ export class SimulatedDisk implements Disk {
   readonly #options: SimulatedDiskOptions;
   /** Incremented by a crash, so that earlier operations never complete. */
   #epoch = 0;
+  #hang: { readonly holdsReads: boolean; readonly held: (() => void)[] } | undefined;
   #failure: { readonly operation: Operation; readonly code: DiskErrorCode } | undefined;
 
   constructor(options: SimulatedDiskOptions) {
@@ -107,6 +108,28 @@ export class SimulatedDisk implements Disk {
   /** Takes `failNext` back. */
   stopFailing(): void {
     this.#failure = undefined;
+  }
+
+  /**
+   * Lets no write or sync complete until `resume`, like a frozen file system. With `holdsReads`, nothing else completes
+   * either, as on a dead device or when the writes occupy all I/O threads.
+   */
+  hang({ holdsReads }: { readonly holdsReads: boolean }): void {
+    this.#hang ??= { holdsReads, held: [] };
+  }
+
+  /** Returns undefined unless such an operation hangs now. The promise never settles if the machine crashes. */
+  untilResponsive(operation: Operation): Promise<void> | undefined {
+    return this.#heldOperations(operation) && this.#later(operation, () => undefined);
+  }
+
+  #heldOperations(operation: Operation): (() => void)[] | undefined {
+    return operation !== 'read' || this.#hang?.holdsReads === true ? this.#hang?.held : undefined;
+  }
+
+  resume(): void {
+    for (const complete of this.#hang?.held ?? []) this.#options.queue.schedule(0, complete);
+    this.#hang = undefined;
   }
 
   /** Simulates a power loss (see the file header). Pending operations never settle, and files must be opened again. */
@@ -229,7 +252,8 @@ export class SimulatedDisk implements Disk {
   }
 
   freeBytes(): Promise<number> {
-    return Promise.resolve(Math.max(0, this.capacityBytes - this.usedBytes));
+    const measure = (): number => Math.max(0, this.capacityBytes - this.usedBytes);
+    return this.untilResponsive('read')?.then(measure) ?? Promise.resolve(measure());
   }
 
   /** Bytes in all files. */
@@ -281,8 +305,13 @@ export class SimulatedDisk implements Disk {
   #later<T>(operation: Operation, action: () => T, epoch = this.#epoch): Promise<T> {
     const { queue, accessMs = 0.1, syncMs = 0.5 } = this.#options;
     return new Promise((resolve, reject) => {
-      queue.schedule(this.slowdown * (operation === 'sync' ? syncMs : accessMs), () => {
+      const complete = (): void => {
         if (epoch !== this.#epoch) return;
+        const held = this.#heldOperations(operation);
+        if (held !== undefined) {
+          held.push(complete);
+          return;
+        }
         if (this.#failure?.operation === operation) {
           const { code } = this.#failure;
           this.#failure = undefined;
@@ -294,7 +323,8 @@ export class SimulatedDisk implements Disk {
         } catch (error) {
           reject(error);
         }
-      });
+      };
+      queue.schedule(this.slowdown * (operation === 'sync' ? syncMs : accessMs), complete);
     });
   }
 }

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { keyOf, NEWEST_FEATURE_VERSION, type StoreId } from '../../../base/index.ts';
 import type { Snapshot } from '../../../tikv-lite/client/storage.ts';
+import { LocalReplica } from '../../../tikv-lite/txn/local-replica.ts';
 import { bytes, text } from './cluster.ts';
 import { Stores } from './stores.ts';
 
@@ -58,6 +59,22 @@ test('a follower that is cut off leaves reads to the leader, and serves again wh
   stores.cluster.heal();
   await world.run(1000);
   assert.equal(await get(await open(), 'a'), 'new');
+  assert.deepEqual(takeCalls(), { readIndexes: 1 });
+});
+
+test('followers are not read while one of their reads hangs', async (context) => {
+  const { world, open, get, takeCalls } = await openNode([...'ab']);
+  let resume = (): void => undefined;
+  const hanging = new Promise<undefined>((resolve) => (resume = () => resolve(undefined)));
+  const { mock } = context.mock.method(LocalReplica.prototype, 'get', () => hanging);
+  for (const key of 'ababab') assert.equal(await get(await open(), key), 'old');
+  assert.equal(mock.callCount(), 1);
+  mock.restore();
+  resume();
+  await world.run(1);
+  await get(await open(), 'a');
+  takeCalls();
+  assert.equal(await get(await open(), 'a'), 'old');
   assert.deepEqual(takeCalls(), { readIndexes: 1 });
 });
 

@@ -115,3 +115,32 @@ test('a read is retried if the in-process store reports a disk error, synchronou
   assert.equal(await stores.read(storage, 'a'), '1');
   assert.equal(mock.callCount(), 3);
 });
+
+test('a scan leaves the fast path of the in-process store if that never replies', async (context) => {
+  const { stores, storage, world } = await openNode(9);
+  const { shortcuts } = stores.host(OWN).regionAtOrBefore(keyOf('a'))!;
+  const { mock } = context.mock.method(shortcuts!, 'scanPacked', () => new Promise(() => undefined));
+  for (let i = 0; i < 200; i++) await stores.read(storage, 'a');
+  const scanner = storage.snapshot(await stores.now(storage)).scan({ start: keyOf('a'), end: keyOf('b') }, {});
+  assert.equal(await world.settle(Promise.resolve(scanner.nextPacked?.(10))), undefined);
+  assert.equal(mock.callCount(), 1);
+  assert.equal((await world.settle(Promise.resolve(scanner.next(10))))[0]?.key, 'a');
+});
+
+test('a long call that waits for the disk ends when another store takes over', async (context) => {
+  const { stores } = await openNode(10);
+  context.mock.method(
+    stores.host(OWN).regionAtOrBefore(keyOf('a'))!,
+    'destroyRange',
+    () => new Promise(() => undefined),
+  );
+  const { regionId, epoch, peer } = await stores.leaderAt('a');
+  const range = { start: keyOf('a'), end: keyOf('b') };
+  let outcome: unknown;
+  stores
+    .service(OWN)!
+    .handle({ regionId, epoch, peer }, 'destroyRange', [range])
+    .catch((error) => (outcome = error.kind));
+  await stores.moveLeader('a', 3);
+  assert.equal(outcome, 'stale-command');
+});

@@ -5,6 +5,7 @@ import { localPdClient, type PdClient, PdError, PlacementDriver } from '../../..
 import { openClusterStorage, openStoreNode, type StoreNode } from '../../../tikv-lite/index.ts';
 import { noTransport } from '../../../tikv-lite/raftstore/transport.ts';
 import { type SimulatedMachine, SimulatedWorld } from '../../simulation/env/index.ts';
+import { SimulatedDisk } from '../../simulation/env/simulated-disk.ts';
 import { CrashableEngine } from '../kv/crashable-engine.ts';
 import { DirectStores } from './direct-stores.ts';
 
@@ -110,4 +111,19 @@ test('a store of another cluster is refused', async () => {
   const open = storeMachine(world, 'store');
   await world.settle((await open(await openDriver(world, 'pd-1'))).close());
   await assert.rejects(open(await openDriver(world, 'pd-2')), /belongs to cluster \d+, but PD belongs to cluster/);
+});
+
+test('a store whose disk does not even report its free space still sends heartbeats', async (context) => {
+  const world = new SimulatedWorld(1);
+  const driver = await openDriver(world, 'pd');
+  const { storeId } = await storeMachine(world, 'store')(driver);
+  const before = driver.storeReport(storeId);
+  const { mock } = context.mock.method(SimulatedDisk.prototype, 'freeBytes', () => new Promise(() => undefined));
+  const heartbeats = context.mock.method(driver, 'storeHeartbeat').mock;
+  await world.run(12_000);
+  assert.equal(heartbeats.callCount(), 1);
+  assert.equal(driver.storeReport(storeId)?.availableBytes, before?.availableBytes);
+  const measurements = mock.callCount();
+  await world.run(30_000);
+  assert.equal(mock.callCount(), measurements);
 });

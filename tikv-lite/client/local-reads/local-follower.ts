@@ -24,7 +24,7 @@ import type { CallLimits, RegionArguments, RegionMethod, RegionReply, RequestCon
 import type { LocalReplica } from '../../txn/local-replica.ts';
 import type { RegionFastPaths } from '../../txn/region-service.ts';
 import type { NodeStores } from '../node-stores.ts';
-import type { RegionCaller } from '../remote-region.ts';
+import { CALL_TIMEOUT_MS, type RegionCaller } from '../remote-region.ts';
 import type { ReadIndexBatcher } from './read-index-batcher.ts';
 
 /** After this long without reads, the leader may be hibernating. The first read goes to it, which renews its lease. */
@@ -34,6 +34,8 @@ const MAX_APPLY_WAIT_MS = 50;
 /** After this many reads in a row that the follower could not serve, it is not tried for PAUSE_MS. */
 const MAX_MISSES = 8;
 const PAUSE_MS = 500;
+/** The leader serves a read that takes the follower longer, because its disk may hang. */
+const LOCAL_READ_LIMITS: CallLimits = { timeoutMs: CALL_TIMEOUT_MS };
 
 export interface LocalFollowerOptions {
   readonly regionId: RegionId;
@@ -118,7 +120,7 @@ export class LocalFollower implements RegionCaller, RegionFastPaths {
     return chain(this.#catchUp(context, read.ts), () => {
       if (!replica.canServe(read.ts, read.ranges)) return askLeader();
       this.#misses = 0;
-      const reply = stores.callLocally(context, read.run, limits) as ValueOrPromise<RegionReply<M>>;
+      const reply = stores.callLocally(context, read.run, LOCAL_READ_LIMITS) as ValueOrPromise<RegionReply<M>>;
       return isPromise(reply) ? reply.catch((error: unknown) => (isBug(error) ? reply : askLeader())) : reply;
     });
   }

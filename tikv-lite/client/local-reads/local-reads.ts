@@ -68,7 +68,7 @@ export class LocalReads {
   }
 
   #followedRegionFor(origin: RegionService): FollowedRegion | undefined {
-    if (!(origin instanceof RemoteRegion)) return undefined;
+    if (!(origin instanceof RemoteRegion) || this.#options.stores.isLocalStoreHanging) return undefined;
     const known = this.#followed.get(origin);
     if (known?.leader === origin.leader && known.follower.replica.isReadable)
       return known.follower.isPaused ? undefined : known;

@@ -5,7 +5,12 @@
 
 import { type PeerId, reportIfBug, type StoreId } from '../../../base/index.ts';
 import type { EntryId, RawNode } from '../../../raft/index.ts';
-import { HANDOVER_MS, LEADER_EVACUATION_RETRY_MS, MAX_TRANSFEREE_SILENCE_MS } from '../limits.ts';
+import {
+  HANDOVER_MS,
+  LEADER_EVACUATION_RETRY_MS,
+  MAX_TRANSFEREE_SILENCE_MS,
+  TRANSFEREE_RESPONSE_MS,
+} from '../limits.ts';
 import type { RegionLog } from '../log/region-log.ts';
 import { LeaderLease } from './leader-lease.ts';
 import type { PeerHost } from './peer-host.ts';
@@ -17,6 +22,8 @@ export class Leadership<R extends PeerView> {
   readonly #host: PeerHost<R>;
   readonly #node: RawNode;
   readonly #log: RegionLog;
+  /** The transfers that wait for a message from their target. */
+  readonly #probes = new Set<{ readonly to: PeerId; readonly responded: () => void }>();
   #isServing = false;
   #evacuatedAtMs = Number.NEGATIVE_INFINITY;
 
@@ -65,7 +72,7 @@ export class Leadership<R extends PeerView> {
       return Promise.reject(errors.regionError('invalid-change', `peer ${to} cannot lead`));
     if (to === published.localPeer.peerId) return Promise.resolve();
     const trouble = this.#host.health.worseHealthProblemOf(target.storeId);
-    if (trouble === undefined) return this.#transferLeadership(to);
+    if (trouble === undefined) return this.#transferIfResponsive(to);
     return Promise.reject(
       errors.regionError('invalid-change', `store ${target.storeId} is unfit to lead (${trouble})`),
     );
@@ -100,7 +107,7 @@ export class Leadership<R extends PeerView> {
    * are chosen last, because another voter may still be able to send those.
    */
   transferToAny(preferred?: StoreId): void {
-    if (!this.#node.isLeader) return;
+    if (!this.#node.isLeader || this.#probes.size > 0) return;
     const { progress, id } = this.#node.status();
     const isInReach = (peerId: PeerId): boolean => (progress.get(peerId)?.next ?? 0) >= this.#log.firstIndex;
     const others = this.#replica.region.peers.filter(({ peerId, role }) => role === 'voter' && peerId !== id);
@@ -108,13 +115,40 @@ export class Leadership<R extends PeerView> {
     const candidates = inReach.length > 0 ? inReach : others;
     const any = candidates[this.#host.randomBelow(Math.max(1, candidates.length))];
     const to = candidates.find(({ storeId }) => storeId === preferred) ?? any;
-    if (to !== undefined) this.#transferLeadership(to.peerId).catch(reportIfBug);
+    if (to !== undefined) this.#transferIfResponsive(to.peerId).catch(reportIfBug);
+  }
+
+  /** Called for each Raft message that this leader receives. */
+  heardFrom(follower: PeerId): void {
+    if (this.#probes.size === 0) return;
+    for (const { to, responded } of this.#probes) if (to === follower) responded();
   }
 
   /** Gives observers a limited time to persist what exists only in the leader's memory, such as pessimistic locks. */
   async prepareHandover(): Promise<void> {
     const saved = this.#host.observers.flatMap((observer) => observer.beforeHandover?.(this.#replica) ?? []);
     if (saved.length > 0) await Promise.race([Promise.allSettled(saved), this.#host.pause(HANDOVER_MS)]);
+  }
+
+  /**
+   * A transfer that fails stops the region for an election timeout and an election, and PD repeats it. The target must
+   * therefore first respond to a heartbeat, which a store whose disk hangs does not.
+   */
+  async #transferIfResponsive(to: PeerId): Promise<void> {
+    const hasResponded = await new Promise<boolean>((resolve) => {
+      const end = (result: boolean): void => {
+        this.#probes.delete(probe);
+        resolve(result);
+      };
+      const probe = { to, responded: () => end(true) };
+      this.#probes.add(probe);
+      void this.#host.pause(TRANSFEREE_RESPONSE_MS).then(() => end(false));
+      this.#replica.recordActivity();
+      this.#node.ping();
+      this.#host.wake(this.#replica);
+    });
+    if (!hasResponded) throw this.#replica.errors.regionError('invalid-change', `peer ${to} does not respond`);
+    await this.#transferLeadership(to);
   }
 
   async #transferLeadership(to: PeerId): Promise<void> {

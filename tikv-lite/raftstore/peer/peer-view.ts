@@ -23,7 +23,7 @@ export interface PeerView extends RegionReplica, Pick<RegionAdmin, 'admin'> {
     readonly stoppingFrom: number | undefined;
     change(command: AdminCommand): Promise<readonly Region[]>;
   };
-  readonly leadership: { transferToAny(): void; prepareHandover(): Promise<void> };
+  readonly leadership: { transferToAny(): void; heardFrom(follower: PeerId): void; prepareHandover(): Promise<void> };
   /** While it is active, there is no majority whose logs could be checked. */
   readonly forceLeader: { readonly isActive: boolean; isLost(peerId: number): boolean };
   readonly sleep: { readonly isAsleep: boolean };

@@ -51,6 +51,8 @@ export class RaftDriver<R extends RaftDriverReplica> {
   #unwrittenHardState: HardState | undefined;
   /** The ticks since the leader was last heard in which this peer was not allowed to campaign. */
   #deferredTicks = 0;
+  /** Whether the other components of the peer take it for the leader. */
+  #isKnownToLead = false;
 
   constructor(replica: R, host: PeerHost<R>, parts: RaftDriverDependencies) {
     this.#replica = replica;
@@ -72,6 +74,8 @@ export class RaftDriver<R extends RaftDriverReplica> {
   tick(): void {
     const { sleep, published } = this.#replica;
     const { lease, readIndex } = this.#dependencies;
+    // While the store waits for its disk it fetches no Ready, but its clients must still move on to the next leader.
+    if (this.#isKnownToLead && !this.node.isLeader) this.#stepDown();
     sleep.noteTick();
     readIndex.tick();
     if (this.#replica.isInstalling) {
@@ -121,7 +125,10 @@ export class RaftDriver<R extends RaftDriverReplica> {
     const isHeartbeat = message.type === 'MsgHeartbeat' || message.type === 'MsgHeartbeatResp';
     if (!isHeartbeat || message.term > node.term) replica.recordActivity();
     const from = message.from as PeerId;
-    if (node.isLeader) replica.statistics.heardFrom(from);
+    if (node.isLeader) {
+      replica.statistics.heardFrom(from);
+      replica.leadership.heardFrom(from);
+    }
     if (message.type === 'MsgReadIndex') this.#dependencies.readIndex.handleRequest(message);
     else node.step(message);
     if (replica.statistics.hasRecovered(from))
@@ -151,7 +158,7 @@ export class RaftDriver<R extends RaftDriverReplica> {
 
   /** Begins a round. `finish` must follow once its work is done. */
   ready(): Ready {
-    const { lease, readIndex, steppedDown } = this.#dependencies;
+    const { lease, readIndex } = this.#dependencies;
     const ready = this.node.ready();
     if (ready.hardState !== undefined) this.#unwrittenHardState = ready.hardState;
     for (const { requestContext, index, extraElectionTicks = 0 } of ready.readStates) {
@@ -159,9 +166,16 @@ export class RaftDriver<R extends RaftDriverReplica> {
       if (requestContext[0] !== LEASE_CONTEXT_TAG) readIndex.onQuorumAck(requestContext, index);
       else lease.onQuorumAck(requestContext, this.#replica.appliedIndex, extraTicks);
     }
-    if (ready.softState?.raftState === 'StateLeader') lease.onElected();
-    else if (ready.softState !== undefined) steppedDown();
+    if (ready.softState?.raftState === 'StateLeader') {
+      this.#isKnownToLead = true;
+      lease.onElected();
+    } else if (ready.softState !== undefined) this.#stepDown();
     return ready;
+  }
+
+  #stepDown(): void {
+    this.#isKnownToLead = false;
+    this.#dependencies.steppedDown();
   }
 
   finish(): void {
