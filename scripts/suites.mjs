@@ -58,6 +58,7 @@ function sample(step) {
 const CORPUS_MODES = {
   cluster: { SHOAL_TEST_STORE: 'cluster' },
   nodes: { SHOAL_TEST_STORE: 'nodes' },
+  cached: { SHOAL_TEST_STORE: 'cached' },
   'no-shortcuts': { SHOAL_TEST_STORE: 'leveldb', SHOAL_TEST_SHORTCUTS: 'off' },
   prepared: { SHOAL_TEST_PREPARED: '1' },
   spilling: { SHOAL_TEST_SPILL: '1' },
@@ -69,6 +70,7 @@ const CORPUS_MODES = {
 const CORPUS_STEPS_IN_CI = {
   cluster: 22,
   nodes: 12,
+  cached: 6,
   'no-shortcuts': 3,
   prepared: 2,
   spilling: 2,
@@ -245,7 +247,7 @@ export const SOAK = [
   timed('browser-faults-long', 10, 'test:browser-faults'),
   script('windows', 30, 'test:windows', { alone: true, installs: true }),
   ...external(),
-  ...['cluster', 'no-shortcuts', 'spilling', 'helper', 'columns-small', 'columns-spilling'].map((mode) =>
+  ...['cluster', 'cached', 'no-shortcuts', 'spilling', 'helper', 'columns-small', 'columns-spilling'].map((mode) =>
     corpus(mode, 5),
   ),
   timed('fuzz-columns-long', 10, 'fuzz diff --columns', INSTALLS),

@@ -1,6 +1,6 @@
 /**
- * The stores that the SQL cases run on. `SHOAL_TEST_STORE` chooses one: `memory` (the default), `leveldb`, `cluster`
- * or `nodes`. With `TEST_TIKV_DIR`, the default is a cluster of TiKV. `SHOAL_TEST_SHORTCUTS=off` turns off
+ * The stores that the SQL cases run on. `SHOAL_TEST_STORE` chooses one: `memory` (the default), `leveldb`, `cached`,
+ * `cluster` or `nodes`. With `TEST_TIKV_DIR`, the default is a cluster of TiKV. `SHOAL_TEST_SHORTCUTS=off` turns off
  * their caches and shortcuts.
  */
 
@@ -46,9 +46,9 @@ const ALL_DATA = { start: keyOf('m'), end: keyOf('u') };
 const REPLICATION_TIMEOUT_MS = 120_000;
 
 /** Without the range cache, so that reads reach LevelDB. */
-async function openLevelDb(opened: ResourceStack): Promise<Storage> {
+async function openLevelDb(opened: ResourceStack, cacheBytes: number): Promise<Storage> {
   const directory = opened.add(await mkdtemp(join(tmpdir(), 'shoal-cases-')), (it) => rm(it, { recursive: true }));
-  const options = { directory, pdDirectory: join(directory, 'pd'), address: '127.0.0.1:0', cacheBytes: 0, shortcuts };
+  const options = { directory, pdDirectory: join(directory, 'pd'), address: '127.0.0.1:0', cacheBytes, shortcuts };
   const { node, pd } = opened.add(await openStandaloneStore(realEnv, options), (it) => it.close());
   return opened.add(await openStorage({ host: node.host, oracle: pd, clock, timers }), (it) => it.close());
 }
@@ -105,8 +105,9 @@ async function openCluster(kind: 'cluster' | 'nodes'): Promise<CaseStores> {
 
 export async function openCaseStores(kind: string): Promise<CaseStores> {
   if (kind === 'cluster' || kind === 'nodes') return openCluster(kind);
-  if (kind !== 'memory' && kind !== 'leveldb')
-    throw new Error(`SHOAL_TEST_STORE is memory, leveldb, cluster or nodes: ${kind}`);
-  const empty = kind === 'memory' ? () => openTestStorage({ shortcuts }) : openLevelDb;
+  if (kind !== 'memory' && kind !== 'leveldb' && kind !== 'cached')
+    throw new Error(`SHOAL_TEST_STORE is memory, leveldb, cached, cluster or nodes: ${kind}`);
+  const empty = (opened: ResourceStack): Promise<Storage> =>
+    kind === 'memory' ? openTestStorage({ shortcuts }) : openLevelDb(opened, kind === 'cached' ? 8 << 20 : 0);
   return { isShared: false, empty, close: async () => undefined };
 }

@@ -2,35 +2,47 @@
 
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
+import { openMemoryStore } from '../support/memory-store.ts';
 import { PlanChecker } from './plan-checker.ts';
 
 const OWNERS = 2000;
 
-for (const items of [300, 1200]) {
-  describe(`pages of ${items} rows`, () => {
+for (const [items, isCached] of [
+  [300, false],
+  [1200, true],
+] as const) {
+  describe(`pages of ${items} rows, ${isCached ? 'with' : 'without'} the range cache`, () => {
+    let store: Awaited<ReturnType<typeof openMemoryStore>> | undefined;
     let checker: PlanChecker;
 
     before(async () => {
-      checker = await PlanChecker.open([
-        {
-          name: 'owner',
-          columns: 'id INT, name VARCHAR(20)',
-          keys: 'PRIMARY KEY (id)',
-          row: "n, CONCAT('é', n)",
-          rowCount: OWNERS,
-        },
-        {
-          name: 'item',
-          columns: 'id INT, owner INT, at INT, score INT, title VARCHAR(20)',
-          keys: 'PRIMARY KEY (id), KEY (at)',
-          // One owner in ten is NULL, and one does not exist.
-          row: `n, CASE n % 10 WHEN 3 THEN NULL WHEN 7 THEN -n ELSE n * 7 % ${OWNERS} + 1 END, 5000 - n, n * 37 % 1201, CONCAT('t', n)`,
-          rowCount: items,
-        },
-      ]);
+      store = isCached ? await openMemoryStore() : undefined;
+      checker = await PlanChecker.open(
+        [
+          {
+            name: 'owner',
+            columns: 'id INT, name VARCHAR(20)',
+            keys: 'PRIMARY KEY (id)',
+            row: "n, CONCAT('é', n)",
+            rowCount: OWNERS,
+          },
+          {
+            name: 'item',
+            columns: 'id INT, owner INT, at INT, score INT, title VARCHAR(20)',
+            keys: 'PRIMARY KEY (id), KEY (at)',
+            // One owner in ten is NULL, and one does not exist.
+            row: `n, CASE n % 10 WHEN 3 THEN NULL WHEN 7 THEN -n ELSE n * 7 % ${OWNERS} + 1 END, 5000 - n, n * 37 % 1201, CONCAT('t', n)`,
+            rowCount: items,
+          },
+        ],
+        store?.storage,
+      );
     });
 
-    after(() => checker.close());
+    after(async () => {
+      await checker.close();
+      await store?.close();
+    });
 
     const page = (join: string, order: string, limit: string): string =>
       `SELECT i.*, UPPER(i.title), o.name FROM item i ${join} owner o ON o.id = i.owner ORDER BY ${order} LIMIT ${limit}`;
@@ -58,6 +70,16 @@ for (const items of [300, 1200]) {
         'SELECT o.id, i.id FROM owner o LEFT JOIN item i ON i.owner = o.id ORDER BY o.name, i.id LIMIT 5, 9',
       );
       await checker.agrees(page('LEFT JOIN', 'o.name, i.id', '40, 10'));
+    });
+
+    test('a transaction reads its own changes among the stored rows', async () => {
+      await checker.run('BEGIN');
+      await checker.run("UPDATE item SET title = 'own', at = at + 7000 WHERE id IN (20, 21)");
+      await checker.run('DELETE FROM owner WHERE id < 400');
+      await checker.run('UPDATE item SET score = 0 WHERE id = 290');
+      for (const order of ['i.at', 'i.at DESC']) await checker.agrees(page('JOIN', order, '1, 250'));
+      await checker.agrees('SELECT * FROM item WHERE at IN (4710, 4711, 4980, 11980)');
+      await checker.run('ROLLBACK');
     });
 
     test('the rule can be turned off', async () => {

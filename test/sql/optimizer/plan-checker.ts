@@ -4,6 +4,7 @@
  */
 
 import assert from 'node:assert/strict';
+import type { Storage } from '../../../tikv-lite/index.ts';
 import { SqlHarness } from '../support/sql-harness.ts';
 
 export interface TableDefinition {
@@ -23,8 +24,8 @@ export class PlanChecker {
     this.#sql = sql;
   }
 
-  static async open(tables: readonly TableDefinition[]): Promise<PlanChecker> {
-    const sql = await SqlHarness.open();
+  static async open(tables: readonly TableDefinition[], storage?: Storage): Promise<PlanChecker> {
+    const sql = await SqlHarness.open(storage);
     await sql.query(
       "SET GLOBAL slow_query_log = ON, GLOBAL log_output = 'TABLE', SESSION cte_max_recursion_depth = 100000",
     );
