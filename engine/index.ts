@@ -380,3 +380,4 @@ export {
   sliceBatch,
   TARGET_BATCH_BYTES,
 } from './vector/row-store.ts';
+export { newInt32s } from './vector/small-arrays.ts';

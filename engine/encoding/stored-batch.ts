@@ -9,6 +9,7 @@ import type { FieldType } from '../types/field-type.ts';
 import type { TimeZone } from '../types/time-zone.ts';
 import type { Batch, Vector } from '../vector/batch.ts';
 import { batchOf, emptyVectors } from '../vector/row-store.ts';
+import { newInt32s } from '../vector/small-arrays.ts';
 import {
   type BorrowedRows,
   type ByteSpan,
@@ -105,7 +106,7 @@ function packRows(rows: BorrowedRows): PackedRows {
   let bytes = spareBuffer;
   if (bytes !== undefined && size >= MIN_SPARE_USE_BYTES && size <= bytes.length) spareBuffer = undefined;
   else bytes = Buffer.allocUnsafe(size);
-  const places = new Int32Array(4 * count);
+  const places = newInt32s(4 * count);
   for (let part = 0, used = 0; part < 2 * count; part++) {
     const source = buffers[part]!;
     const start = rows.places[2 * part]!;

@@ -11,6 +11,7 @@ import type { Datum } from '../types/datum.ts';
 import type { FieldType } from '../types/field-type.ts';
 import type { Batch, Vector } from '../vector/batch.ts';
 import { batchBytes, gatherValues, plainVector, RowStore } from '../vector/row-store.ts';
+import { newInt32s } from '../vector/small-arrays.ts';
 import type { JoinKind, JoinOptions } from './hash-join.ts';
 import { CompositeKeyDictionary } from './key-numbers.ts';
 
@@ -42,7 +43,7 @@ export class JoinHashTable {
   readonly #chainHeads: number[] = [];
   readonly #chainTails: number[] = [];
   /** The next row with the same key, or −1 at the end of the chain. */
-  #nextInChain = new Int32Array(64);
+  #nextInChain = newInt32s(16);
   /** The rows with a NULL key part and their keys, for the null-aware kinds. */
   readonly #nullKeyRows: NullKeyRow[] = [];
   #chargedBytes = 0;
@@ -53,9 +54,8 @@ export class JoinHashTable {
     this.#context = context;
     this.#leftFunctions = options.leftKeys.map((key) => groupKeyOf(key.type));
     this.#rightKeyFunctions = options.rightKeys.map((key) => groupKeyOf(key.type));
-    this.#nullRejectingKeys = options.rightKeys.flatMap((_, i) =>
-      options.nullSafeKeys?.includes(i) === true ? [] : [i],
-    );
+    const keys = options.rightKeys.map((_, i) => i);
+    this.#nullRejectingKeys = keys.filter((i) => options.nullSafeKeys?.includes(i) !== true);
     this.#keyIds = new CompositeKeyDictionary(options.rightKeys.map((key) => key.type));
   }
 
@@ -96,7 +96,7 @@ export class JoinHashTable {
 
   #reserve(rows: number): void {
     if (rows <= this.#nextInChain.length) return;
-    const grown = new Int32Array(Math.max(rows, 2 * this.#nextInChain.length));
+    const grown = newInt32s(Math.max(rows, 2 * this.#nextInChain.length));
     grown.set(this.#nextInChain);
     this.#nextInChain = grown;
   }

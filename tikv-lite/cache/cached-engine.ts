@@ -228,13 +228,19 @@ export class CachedEngine implements KvEngine, KvCache {
     );
   }
 
-  #collectPage(prefix: string, range: KeyRange, limit: number, reverse: boolean): CollectedPairs | undefined {
+  #collectPage(
+    prefix: string,
+    range: KeyRange,
+    limit: number,
+    reverse: boolean,
+    isPassing = false,
+  ): CollectedPairs | undefined {
     const cache = this.#cache;
     const cached = cache.newCollector();
     if (
       !(reverse
         ? cache.collectRangeReverse(prefix, range, cached, limit)
-        : cache.collectRange(prefix, range, cached, limit))
+        : cache.collectRange(prefix, range, cached, limit, isPassing))
     )
       return undefined;
     this.#hits++;
@@ -243,7 +249,7 @@ export class CachedEngine implements KvEngine, KvCache {
 
   borrowPage(prefix: string, range: KeyRange, limit: number, reverse: boolean): BorrowedPairs | undefined {
     if (!this.#isCachedColumnFamily(prefix) || (range.end !== undefined && range.end <= range.start)) return undefined;
-    return this.#collectPage(prefix, range, limit, reverse)?.toBorrowed();
+    return this.#collectPage(prefix, range, limit, reverse, limit > MAX_FILL_PAIRS)?.toBorrowed();
   }
 
   borrowRanges(prefix: string, ranges: readonly KeyRange[], limit: number): BorrowedRanges | undefined {

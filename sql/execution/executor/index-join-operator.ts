@@ -11,6 +11,7 @@ import {
   type FieldType,
   HashJoin,
   type JoinOptions,
+  newInt32s,
   type Operator,
   RowStore,
   sliceBatch,
@@ -211,7 +212,7 @@ class IndexJoin implements Operator {
  */
 function distinctNumbers(values: readonly Datum[]): readonly (number | null)[] | undefined {
   if (values.length < MIN_OUTER_BATCH_ROWS) return undefined;
-  const numbers = new Int32Array(values.length);
+  const numbers = newInt32s(values.length);
   let count = 0;
   for (const value of values) {
     if (typeof value === 'number' && (value | 0) === value) numbers[count++] = value;

@@ -33,7 +33,7 @@ import {
   NO_ROW,
   nullVector,
   type Operator,
-  type PackedRows,
+  packedRowsBytes,
   type RowAppender,
   recordAppender,
   TimeSlicer,
@@ -48,7 +48,7 @@ import { hasDynamicRanges, type PhysicalScan, reordersKeys } from '../../plannin
 import { LOCK_BATCH_ROWS, MIN_ROWS_AHEAD, UNBATCHED_ROWS_AFTER_FAILURE } from '../../schema/table/lock-ahead.ts';
 import { type TableCodec, tableCodec } from '../../schema/table/table-codec.ts';
 import type { ReadSource } from '../../statement/usage.ts';
-import { countExaminedPackedRows, countExaminedPairs } from './examined-rows.ts';
+import { countExamined, countExaminedPairs } from './examined-rows.ts';
 import type { ExecutionContext } from './execution-context.ts';
 import { compileIndexMerge } from './index-merge-operator.ts';
 import { compileScanRanges, paddedKeyOrder } from './key-ranges.ts';
@@ -67,6 +67,7 @@ import { UnsignedHandleScanner } from './unsigned-handle-scanner.ts';
 const FIRST_BATCH_ROWS = 128;
 const MAX_BATCH_ROWS = 1024;
 const MIN_ESTIMATED_BATCH_ROWS = 32;
+const WIDE_ROW_BYTES = 400;
 /** After a smaller page, the check for yielding costs more than the page. */
 const MIN_ROWS_BEFORE_YIELD = 8;
 
@@ -177,6 +178,8 @@ class ScanOperator implements Operator {
   #pendingRecordKeys: KeyQueue | undefined;
   /** The handles that follow those of discarded rows in a page. */
   #pendingHandles: readonly Handle[] | undefined;
+  /** The rows of the last page were too wide to be worth packing, which copies all their columns. */
+  #hasWideRows = false;
   #batchSize: number;
   /** The next batch is the first, and has all the rows that are expected to be needed. */
   #isEstimated: boolean;
@@ -224,8 +227,9 @@ class ScanOperator implements Operator {
       const scanner = this.#currentScanner();
       if (scanner === undefined) return null;
       this.#context.evaluation.checkInterrupted();
-      const packed = this.#shouldReadPackedRows() ? scanner.nextPacked?.(this.#pageSize()) : undefined;
-      const batch = chain(packed, (rows) => this.#readPage(rows, scanner));
+      const wide = this.#hasWideRows && this.#mayBorrow() ? scanner.nextBorrowed?.(this.#pageSize()) : undefined;
+      const page = wide ?? (this.#shouldReadPackedRows() ? scanner.nextPacked?.(this.#pageSize()) : undefined);
+      const batch = chain<UndecodedRows | undefined, Batch | undefined>(page, (rows) => this.#readPage(rows, scanner));
       if (isPromise(batch)) return batch.then((ready) => ready ?? this.next());
       if (batch !== undefined) return batch;
     }
@@ -267,7 +271,7 @@ class ScanOperator implements Operator {
    * Processes the next page, which is `rows` or is read now. Returns undefined if no row passes or the range is
    * exhausted.
    */
-  #readPage(rows: PackedRows | undefined, scanner: Scanner): ValueOrPromise<Batch | undefined> {
+  #readPage(rows: UndecodedRows | undefined, scanner: Scanner): ValueOrPromise<Batch | undefined> {
     if (rows !== undefined) return this.#undecodedRowsToBatch(rows);
     const borrowed = this.#mayBorrow() ? scanner.nextBorrowed?.(this.#pageSize()) : undefined;
     if (borrowed !== undefined) return this.#undecodedRowsToBatch(borrowed);
@@ -279,7 +283,9 @@ class ScanOperator implements Operator {
   }
 
   #undecodedRowsToBatch(rows: UndecodedRows): ValueOrPromise<Batch | undefined> {
-    countExaminedPackedRows(this.#context.statement, rows, this.#scan.source);
+    const bytes = packedRowsBytes(rows);
+    countExamined(this.#context.statement, rows.count, bytes, this.#scan.source);
+    this.#hasWideRows = bytes >= WIDE_ROW_BYTES * rows.count && !this.#use.isResult && !this.#scan.lookup;
     this.#countRead(rows.count);
     return this.#scan.lookup ? this.#lookUpRecords(handlesOfRows(this.#scan, rows)) : this.#decodeRows(rows);
   }
