@@ -112,7 +112,7 @@ const server = z.strictObject({
   ),
   cores: startKey(
     integer(0, 20).default(0),
-    'The number of cores to use for transactions, or 0 to keep the current number. The server runs as many [local nodes](../operate/operation.md#using-more-cores-on-one-machine) behind its MySQL port. A new data directory has one, and the number cannot be reduced.',
+    'The number of cores for several independent databases (more cores make a single database slower), or 0 to keep the current number. The server runs as many [local nodes](../operate/operation.md#using-more-cores-on-one-machine) behind its MySQL port. A new data directory has one, and the number cannot be reduced.',
   ),
   stores: startKey(
     integer(0, 20).default(0),

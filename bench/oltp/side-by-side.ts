@@ -1,7 +1,7 @@
 /** What the benchmarks share that run the same work on a new Shoal server and on a peer. */
 
 import { type Connection, createConnection } from 'mysql2/promise';
-import { startServer } from '../../test/support/server-process.ts';
+import { type ServerOptions, startServer } from '../../test/support/server-process.ts';
 import { equalCaches } from './cache-size.ts';
 import { cpuMicros } from './cpu-time.ts';
 import { openPeer } from './peer.ts';
@@ -20,11 +20,12 @@ export async function withServers<T>(
   peerUrl: string | undefined,
   work: (shoal: Target, peer: Target) => Promise<T>,
   cacheMb?: number,
+  options: Pick<ServerOptions, 'sqlPort' | 'extraArguments'> = {},
 ): Promise<T> {
   const { environment, peerOptions } = equalCaches(cacheMb);
   const peer = await openPeer(peerUrl, peerOptions);
   try {
-    const server = await startServer({ environment });
+    const server = await startServer({ ...options, environment });
     const shoal: Target = { name: 'Shoal', host: server.host, port: server.sqlPort, pid: server.child.pid };
     try {
       return await work(shoal, peer);

@@ -1,5 +1,6 @@
 /**
- * `npm run bench -- orm|unseen [--json] [--scale 1] [--warm-up 60] [--rounds 3] [--round-ms 500] [--only WORD] [--peer URL]`
+ * `npm run bench -- orm|unseen [--json] [--scale 1] [--warm-up 60] [--rounds 3] [--round-ms 500] [--only WORD]
+ *   [--cores N] [--peer URL]`
  *
  * Measures the server's CPU time for the requests of a helpdesk, which four clients send as text. `orm` repeats the
  * same statements with other values. `unseen` sends statements that no cache can have seen, as a test suite does.
@@ -11,6 +12,7 @@
 import { parseArgs } from 'node:util';
 import type { Connection } from 'mysql2/promise';
 import { defined } from '../../base/index.ts';
+import { freePorts } from '../../test/support/free-ports.ts';
 import { cpuMicros } from '../oltp/cpu-time.ts';
 import { untilAtRest } from '../oltp/rest.ts';
 import { connect, connectToEmpty, costOf, geometricMean, median, withServers } from '../oltp/side-by-side.ts';
@@ -19,6 +21,8 @@ import { DATABASE, loadHelpdesk, type Sizes, sizesOf } from './helpdesk.ts';
 import type { Request } from './requests.ts';
 
 const CLIENTS = 4;
+/** A server with several nodes takes this many ports, starting at its MySQL port. */
+const PORTS_OF_LOCAL_NODES = 100;
 const SLICE_MS = 100;
 const CACHE_MB_PER_SCALE = 128;
 
@@ -73,6 +77,7 @@ export async function runOrm(
       rounds: { type: 'string', default: '3' },
       'round-ms': { type: 'string', default: '500' },
       only: { type: 'string', default: '' },
+      cores: { type: 'string' },
       peer: { type: 'string' },
     },
   });
@@ -91,7 +96,9 @@ export async function runOrm(
     }
     await Promise.all([...own.connections, ...other.connections].map((connection) => connection.end()));
   };
-  await withServers(flags.peer, compare, CACHE_MB_PER_SCALE * (1 + Number(flags.scale)));
+  const [sqlPort = 0] = flags.cores === undefined ? [] : await freePorts(PORTS_OF_LOCAL_NODES);
+  const options = { sqlPort, extraArguments: flags.cores === undefined ? [] : ['--cores', flags.cores] };
+  await withServers(flags.peer, compare, CACHE_MB_PER_SCALE * (1 + Number(flags.scale)), options);
   const results = measured.map(({ request: { name }, ownRounds, otherRounds }) => {
     const [shoalMicros, peerMicros] = [median(ownRounds), median(otherRounds)];
     return { name, shoalMicros, peerMicros, ratio: shoalMicros / peerMicros };
