@@ -53,7 +53,7 @@ export function sortBeforeJoins(
   context: BuildContext,
 ): PhysicalPlan | undefined {
   const join = plan.kind === 'projection' ? plan.child : plan;
-  if (join.kind !== 'join' || order.length === 0 || wanted === undefined || !isEnabled(context)) return undefined;
+  if (join.kind !== 'join' || wanted === undefined || !isEnabled(context)) return undefined;
   const rows = estimateRows(plan);
   if (2 * wanted > rows || hasSideEffects(plan) || usesAnyColumnar(plan)) return undefined;
   const sorted = joinedAfterSort(plan, { order, wanted, share: wanted / rows, isLimited: true });

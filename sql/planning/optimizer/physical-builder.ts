@@ -146,7 +146,8 @@ function buildLimit(plan: Limit, context: BuildContext): PhysicalPlan {
   const ordered =
     order.length > 0 || !isAlreadyStreaming(rows) ? chooseOrderedPlan(rows, order, rowGoalOf(plan)) : undefined;
   const takesFirst = order.length > 0 && plan.offset === undefined && plan.found !== 'all';
-  const inOrder = ordered?.build(context) ?? sortBeforeJoins(rows, order, rowGoalOf(plan), context);
+  const inOrder =
+    ordered?.build(context) ?? (order.length > 0 ? sortBeforeJoins(rows, order, rowGoalOf(plan), context) : undefined);
   const child = inOrder ?? buildPhysical(takesFirst ? pushLimitIntoUnion(rows, order, plan.count) : rows, context);
   if (inOrder !== undefined || order.length === 0)
     return limitBeforeJoins({ kind: 'limit', columns: child.columns, child, ...limit }, context);
