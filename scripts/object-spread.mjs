@@ -19,7 +19,7 @@ function visit(node, enter) {
 }
 
 function isRecordCopy({ type, properties }) {
-  if (type !== 'ObjectExpression' || properties[0]?.type !== 'SpreadElement') return false;
+  if (type !== 'ObjectExpression' || !properties.some((property) => property.type === 'SpreadElement')) return false;
   const fields = properties.filter((property) => property.type === 'Property');
   return fields.length > 0 && fields.every(({ computed, kind }) => !computed && kind === 'init');
 }
@@ -27,7 +27,7 @@ function isRecordCopy({ type, properties }) {
 /** Returns the edits for one literal, as [offset, characters to delete, text to insert]. */
 function editsOf({ properties, start, end }) {
   const edits = [
-    [start, 1, 'Object.assign({},'],
+    [start, 1, properties[0].type === 'SpreadElement' ? 'Object.assign({},' : 'Object.assign({'],
     [end - 1, 1, ')'],
   ];
   for (const [i, property] of properties.entries()) {
@@ -35,7 +35,7 @@ function editsOf({ properties, start, end }) {
       edits.push([property.start, '...'.length, '']);
       continue;
     }
-    if (properties[i - 1].type === 'SpreadElement') edits.push([property.start, 0, '{']);
+    if (properties[i - 1]?.type === 'SpreadElement') edits.push([property.start, 0, '{']);
     if (properties[i + 1]?.type !== 'Property') edits.push([property.end, 0, '}']);
   }
   return edits;
@@ -52,7 +52,7 @@ export function withoutRecordSpreads(code, program) {
 export const spreadAsAssign = {
   name: 'spread-as-assign',
   transform: {
-    filter: { id: { include: SOURCES, exclude: /[\\/]node_modules[\\/]/ }, code: /\{\s*\.\.\./ },
+    filter: { id: { include: SOURCES, exclude: /[\\/]node_modules[\\/]/ }, code: /\.\.\./ },
     handler(code) {
       // No line moves, so the source map stays usable.
       return { code: withoutRecordSpreads(code, this.parse(code, { lang: 'ts' })), map: null };

@@ -15,12 +15,13 @@ function entriesOf(code: string): unknown {
 test('a compiled spread gives the same fields in the same order', () => {
   for (const literal of [
     '{ ...a, x }',
+    '{ x, z: 1, ...a }',
     "{ ...a, z: 'é😀', x: 3, }",
     '{ ...undefined, x, ...a, y: { ...a, y: [...[x]] }}',
     '{ ...(x > 9 && a), ...{ ...a, q: 1 }, // A comment.\n x }',
   ]) {
     const compiled = compile(literal);
-    assert.doesNotMatch(compiled, /\{ \.\.\./);
+    assert.doesNotMatch(compiled, /\.\.\.[a(u{]/);
     assert.deepEqual(entriesOf(compiled), entriesOf(literal), literal);
   }
 });
