@@ -80,6 +80,8 @@ const KEYWORD_EFFECT = {
   in: 6,
   null: 7,
   boolean: 8,
+  as: 9,
+  of: 10,
 } as const;
 
 const KEYWORDS_BY_EFFECT: readonly (readonly [number, string])[] = [
@@ -91,6 +93,8 @@ const KEYWORDS_BY_EFFECT: readonly (readonly [number, string])[] = [
   [KEYWORD_EFFECT.in, 'IN'],
   [KEYWORD_EFFECT.null, 'NULL'],
   [KEYWORD_EFFECT.boolean, 'TRUE FALSE'],
+  [KEYWORD_EFFECT.as, 'AS'],
+  [KEYWORD_EFFECT.of, 'OF'],
 ];
 
 /** The kind of the previous token. */
@@ -102,6 +106,7 @@ const PREVIOUS_TOKEN_KIND = {
   /** An operator or keyword whose literal stays in the skeleton. */
   keeper: 3,
   in: 4,
+  as: 5,
 } as const;
 
 const KEYWORD_TABLE_SIZE = 512;
@@ -371,7 +376,7 @@ export class Normalizer implements NormalizedStatement, ExtractedLiterals {
     if (this.#bytes[end] === 0x27 && isLiteralPrefix(byte, end - at)) return -1;
     if (byte === 0x5f && this.#stringFollows(end)) return -1;
     const depth = this.#parenthesisDepth;
-    const mayBeAssigned = this.#previousToken === PREVIOUS_TOKEN_KIND.beforeValue;
+    const previous = this.#previousToken;
     this.#previousToken = PREVIOUS_TOKEN_KIND.anything;
     switch (action) {
       case KEYWORD_EFFECT.shape:
@@ -389,9 +394,15 @@ export class Normalizer implements NormalizedStatement, ExtractedLiterals {
       case KEYWORD_EFFECT.in:
         this.#previousToken = PREVIOUS_TOKEN_KIND.in;
         return end;
+      case KEYWORD_EFFECT.as:
+        this.#previousToken = PREVIOUS_TOKEN_KIND.as;
+        return end;
+      case KEYWORD_EFFECT.of:
+        // A cached plan reads current data.
+        return previous === PREVIOUS_TOKEN_KIND.as ? -1 : end;
       case KEYWORD_EFFECT.null:
       case KEYWORD_EFFECT.boolean:
-        if (mayBeAssigned && this.#regionByDepth[depth] === REGION.values)
+        if (previous === PREVIOUS_TOKEN_KIND.beforeValue && this.#regionByDepth[depth] === REGION.values)
           this.#scannedLiteralKind = action === KEYWORD_EFFECT.null ? LITERAL_KIND.null : LITERAL_KIND.boolean;
         return end;
       default:

@@ -12,7 +12,7 @@ function withBackslash(character: string): string {
 }
 
 function encloseInQuotes(text: string, quote: string): string {
-  return quote + text.replaceAll(quote, quote + quote) + quote;
+  return quote + (text.includes(quote) ? text.replaceAll(quote, quote + quote) : text) + quote;
 }
 
 /** Quotes a name with backticks, which are valid in every sql_mode. */
@@ -28,7 +28,9 @@ export function quoteAnsiIdentifier(name: string): string {
 /** Returns the name inside backticks or double quotes. A name without quotes is returned unchanged. */
 export function unquoteName(text: string): string {
   const quote = text[0];
-  return quote === '`' || quote === '"' ? text.slice(1, -1).replaceAll(quote + quote, quote) : text;
+  if (quote !== '`' && quote !== '"') return text;
+  const name = text.slice(1, -1);
+  return name.includes(quote) ? name.replaceAll(quote + quote, quote) : name;
 }
 
 /** Returns `` `database`.`name` ``, or only the quoted name if there is no database. */

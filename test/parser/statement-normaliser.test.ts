@@ -93,6 +93,7 @@ test('statements that the normalizer does not support get no plan cache key', ()
     'SELECT a FROM t WHERE (b = 1',
     "SELECT a FROM t INTO OUTFILE 'x'",
     "SELECT @'x'",
+    'SELECT a FROM t as /* b */ OF TIMESTAMP NOW()',
     'SELECT a FROM t WHERE b = \x01',
     `SELECT a FROM t WHERE b = '${'x'.repeat(70_000)}'`,
   ]) {

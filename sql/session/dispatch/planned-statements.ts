@@ -133,7 +133,7 @@ export class PlannedStatements {
     const { statement, memoryBytes } =
       tracer === undefined ? parsed() : (tracer.span('parse', {}, parsed) as MeasuredStatement);
     const setsVariables = variableHintsOf(statement, text).length > 0;
-    if (traitsOf(statement).runsAs === 'command' || hasInto(statement) || hasAsOfClause(statement) || setsVariables) {
+    if (traitsOf(statement).runsAs === 'command' || hasInto(statement) || setsVariables) {
       return runParsed(text, answer.writer);
     }
     const missed = plans.miss(normalizer, values);

@@ -45,31 +45,43 @@ export class StatementSummary extends StatementTotals {
   /** Null in the overflow summary, which has the totals of the evicted digests. */
   readonly text: string | null;
   readonly sample: string | null;
-  /** The kind of statement, as performance_schema names it. */
-  readonly event: string;
   readonly mayLock: boolean;
   /** The summary is no longer listed, so a statement that still refers to it must look its digest up again. */
   isEvicted = false;
   firstMs = 0;
   lastMs = 0;
   lastFailure: FailedStatement | undefined;
-  readonly #latencyHistogram = new Uint32Array(LATENCY_BUCKETS);
+  /** The counts by bucket. Most statements of a test suite run once, so it is allocated at the second execution. */
+  #latencyHistogram: Uint32Array | undefined;
+  #event: string | undefined;
 
   constructor(schema: string | null, text: string | null, sample: string | null) {
     super();
     this.schema = schema;
     this.text = text;
     this.sample = sample;
-    this.event = statementEvent(text);
     this.mayLock = text === null || LOCKING_STATEMENT.test(text);
+  }
+
+  /** The kind of statement, as performance_schema names it. */
+  get event(): string {
+    return (this.#event ??= statementEvent(this.text));
   }
 
   /** Counts one execution and its latency. */
   addExecution(statement: FinishedStatement): void {
     if (this.count === 0) this.firstMs = statement.endedMs;
+    else this.#histogram()[latencyBucketOf(statement.tookMs)]!++;
     this.lastMs = statement.endedMs;
     this.add(statement);
-    this.#latencyHistogram[latencyBucketOf(statement.tookMs)]!++;
+  }
+
+  #histogram(): Uint32Array {
+    if (this.#latencyHistogram === undefined) {
+      this.#latencyHistogram = new Uint32Array(LATENCY_BUCKETS);
+      this.#latencyHistogram[latencyBucketOf(this.mostMs)] = this.count;
+    }
+    return this.#latencyHistogram;
   }
 
   /** Adds all executions of `other`. */
@@ -77,8 +89,10 @@ export class StatementSummary extends StatementTotals {
     if (other.count === 0) return;
     this.firstMs = this.count === 0 ? other.firstMs : Math.min(this.firstMs, other.firstMs);
     this.lastMs = Math.max(this.lastMs, other.lastMs);
+    const [own, its] = [this.#histogram(), other.#latencyHistogram];
     this.merge(other);
-    for (let at = 0; at < LATENCY_BUCKETS; at++) this.#latencyHistogram[at]! += other.#latencyHistogram[at]!;
+    if (its === undefined) own[latencyBucketOf(other.mostMs)]!++;
+    else for (let at = 0; at < LATENCY_BUCKETS; at++) own[at]! += its[at]!;
   }
 
   /** The message is dropped if `sent`, the statement's text, may hold a password: messages quote values. */
@@ -97,7 +111,7 @@ export class StatementSummary extends StatementTotals {
   quantileMs(share: number): number {
     let missing = Math.ceil(this.count * share);
     for (let at = 0; at < LATENCY_BUCKETS; at++) {
-      missing -= this.#latencyHistogram[at]!;
+      missing -= this.#histogram()[at]!;
       if (missing <= 0) return Math.min(this.mostMs, 2 ** ((at + 1) / BUCKETS_PER_DOUBLING) / MICROS_PER_MS);
     }
     return this.mostMs;
