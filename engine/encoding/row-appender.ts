@@ -3,7 +3,7 @@
  * include the hidden row id.
  */
 
-import type { Key } from '../../base/index.ts';
+import { flatMap, type Key } from '../../base/index.ts';
 import type { ColumnInfo, IndexInfo, TableInfo } from '../schema/schema.ts';
 import type { Datum } from '../types/datum.ts';
 import type { FieldType } from '../types/field-type.ts';
@@ -17,7 +17,7 @@ export type RowAppender = (vectors: readonly Datum[][], key: Key, value: Uint8Ar
 
 /** Decodes records. `offsets` are table columns; −1 is the hidden row id. */
 export function recordAppender(table: TableInfo, offsets: readonly number[]): RowAppender {
-  const rowIdsAt = offsets.flatMap((offset, i) => (offset < 0 ? [i] : []));
+  const rowIdsAt = flatMap(offsets, (offset, i) => (offset < 0 ? [i] : []));
   const columns = offsets.filter((offset) => offset >= 0).map((offset) => table.columns[offset] as ColumnInfo);
   const decoder = new RowDecoder(table, columns);
   if (offsets.length === 0) return () => undefined;

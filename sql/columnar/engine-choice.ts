@@ -3,6 +3,7 @@
  * precedence. Otherwise, the plan with the lower cost is taken.
  */
 
+import { flatMap } from '../../base/index.ts';
 import { sqlErrors, type TableInfo } from '../../engine/index.ts';
 import type { PreparedPlan, PreparedQuery } from '../planning/binder/prepare-query.ts';
 import { COLUMNAR_QUERY_COST, ROW_EVAL_COST, remoteReadCost } from '../planning/optimizer/cost-units.ts';
@@ -33,7 +34,7 @@ export interface EngineChoiceInput {
 /** Chooses for a session that allows both engines. */
 export function chooseEngine({ plan, copies, tableRows, overColumns }: EngineChoiceInput): PreparedQuery {
   const plans = planAndSubqueries(plan);
-  const hasReplica = plans.flatMap(tablesOf).some((table) => !isTemporaryTable(table) && copies.isReady(table.id));
+  const hasReplica = flatMap(plans, tablesOf).some((table) => !isTemporaryTable(table) && copies.isReady(table.id));
   if (!hasReplica || plan.context.locksRows || plans.some(hasColumnarScan) || !mayGainFromReplicas(plan, tableRows))
     return plan;
   // These indexes also decide which rows are returned, or in which order.
@@ -96,7 +97,7 @@ function planAndSubqueries({ plan, initial }: PreparedPlan): readonly PhysicalPl
 
 function tablesOf(plan: PhysicalPlan): readonly TableInfo[] {
   if (plan.kind === 'scan' || plan.kind === 'point-get') return [plan.table];
-  return plan.kind === 'reader' ? [plan.scan.table] : physicalChildren(plan).flatMap(tablesOf);
+  return plan.kind === 'reader' ? [plan.scan.table] : flatMap(physicalChildren(plan), tablesOf);
 }
 
 function rowStoreTables(plan: PhysicalPlan): readonly TableInfo[] {

@@ -44,6 +44,8 @@ function collectFunctionNames(part: unknown, names: Set<string>): void {
     names.add(String(node.name));
     collectFunctionNames(node.args, names);
   } else if (node.kind !== 'constant' && node.kind !== 'parameter' && node.kind !== 'column')
-    for (const [name, value] of Object.entries(part))
-      if (!PROPERTIES_WITHOUT_CALLS.has(name)) collectFunctionNames(value, names);
+    for (const name in part) {
+      const value = (part as Record<string, unknown>)[name];
+      if (typeof value === 'object' && !PROPERTIES_WITHOUT_CALLS.has(name)) collectFunctionNames(value, names);
+    }
 }

@@ -1,5 +1,6 @@
 /** Converts a physical join plan to the options of the hash join operator. */
 
+import { flatMap } from '../../../base/index.ts';
 import {
   compileConjunction,
   compileExpression,
@@ -20,7 +21,7 @@ export function compileJoinOptions(plan: PhysicalHashJoin | PhysicalLoopJoin | P
     kind: plan.type === 'null-aware-anti' ? 'null-aware anti' : plan.type,
     leftKeys: keys.leftKeys.map(compileExpression),
     rightKeys: keys.rightKeys.map(compileExpression),
-    nullSafeKeys: keys.nullSafe.flatMap((nullSafe, i) => (nullSafe ? [i] : [])),
+    nullSafeKeys: flatMap(keys.nullSafe, (nullSafe, i) => (nullSafe ? [i] : [])),
     residual: plan.conditions.length === 0 ? undefined : compileConjunction(plan.conditions),
     isPaced: plan.conditions.some(mayTakeLong),
   };

@@ -8,6 +8,7 @@
 import {
   chain,
   defined,
+  flatMap,
   isPromise,
   type Key,
   type KeyRange,
@@ -271,5 +272,5 @@ export class ScanLocker {
 /** Returns the locks of the plan's own locking clauses and write targets. */
 export function rowLocks(plan: PhysicalPlan): readonly RowLock[] {
   if (plan.kind === 'scan' || plan.kind === 'point-get') return plan.lock === undefined ? [] : [plan.lock];
-  return physicalChildren(plan).flatMap(rowLocks);
+  return flatMap(physicalChildren(plan), rowLocks);
 }

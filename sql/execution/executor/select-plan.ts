@@ -1,6 +1,6 @@
 /** The executable plan of a SELECT statement. */
 
-import { chain, isPromise, type ValueOrPromise } from '../../../base/index.ts';
+import { chain, flatMap, isPromise, type ValueOrPromise } from '../../../base/index.ts';
 import type { Operator } from '../../../engine/index.ts';
 import type { PreparedQuery } from '../../planning/binder/prepare-query.ts';
 import { resultColumns } from '../../planning/binder/result-columns.ts';
@@ -54,14 +54,14 @@ export class SelectPlan implements ExecutablePlan {
     this.hasLimit = prepared.hasLimit;
     this.namedTables = prepared.context.namedTables;
     const plans = [prepared.plan, ...prepared.initial.map((subquery) => subquery.plan)];
-    const locks = plans.flatMap(rowLocks);
+    const locks = flatMap(plans, rowLocks);
     this.isWrite = locks.length > 0;
     const tables = new Set<number>();
     for (const plan of plans) collectTables(plan, tables);
     this.readTables = this.isWrite || tables.size === 0 ? undefined : [...tables];
     this.usage = planUsageOf(prepared.plan, prepared.initial);
     this.readsWholeTable = plans.some(readsWholeTable);
-    this.columnarTables = [...new Set(plans.flatMap(columnarTables))];
+    this.columnarTables = [...new Set(flatMap(plans, columnarTables))];
     this.#rowAccessMode = !this.isWrite ? 'read' : locks.every(({ kind }) => kind === 'share') ? 'share' : 'write';
     this.#compiled = new CompiledQuery(prepared, this.#rowAccessMode, this.readTables !== undefined);
   }
@@ -139,7 +139,7 @@ function isUnfilteredScan(plan: PhysicalPlan): boolean {
 
 function columnarTables(plan: PhysicalPlan): readonly number[] {
   if (plan.kind === 'scan') return plan.isColumnar === true ? [plan.table.id] : [];
-  return physicalChildren(plan).flatMap(columnarTables);
+  return flatMap(physicalChildren(plan), columnarTables);
 }
 
 function collectTables(plan: PhysicalPlan, into: Set<number>): void {

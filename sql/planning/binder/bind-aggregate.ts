@@ -3,6 +3,7 @@
  * output column.
  */
 
+import { flatMap } from '../../../base/index.ts';
 import {
   type AggregateDescriptor,
   coercibilityOf,
@@ -60,7 +61,7 @@ export function bindAggregate(binder: ExpressionBinder, node: ast.AggregateFunct
 function bindInEnclosingQuery(binder: ExpressionBinder, node: ast.AggregateFunction): Expression | undefined {
   const { block: own, aggregates } = binder;
   if (node.args.some(hasAggregate)) return undefined;
-  const references = [...node.args, ...node.orderBy.map((item) => item.expression)].flatMap(columnReferences);
+  const references = flatMap([...node.args, ...node.orderBy.map((item) => item.expression)], columnReferences);
   const home = Math.min(...references.map((reference) => nestingLevelOf(own, reference)));
   if (home === Number.POSITIVE_INFINITY) {
     if (aggregates !== undefined) return undefined;

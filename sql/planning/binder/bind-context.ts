@@ -222,7 +222,7 @@ export class BindContext {
   get ruleSettings(): RuleSettings {
     const disabled = this.#environment.variable('session', 'shoal_disabled_optimizer_rules').value;
     const verifies = this.#environment.variable('session', 'shoal_verify_plans').value === 1;
-    return { disabled: String(disabled ?? '').split(','), verifies };
+    return { disabled: disabled === '' ? [] : String(disabled ?? '').split(','), verifies };
   }
 
   get locksRows(): boolean {

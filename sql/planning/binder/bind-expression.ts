@@ -6,7 +6,6 @@
  * "initial subquery", which runs once before the main plan.
  */
 
-import { memoized } from '../../../base/index.ts';
 import {
   binaryCollation,
   coercibilityOf,
@@ -363,7 +362,7 @@ export class ExpressionBinder implements EnclosingClause {
       index: found.uid,
       type: found.type,
       name: found.name,
-      source: memoized(qualifiedNameCache, found, qualifiedNameOf),
+      source: qualifiedNameOf(found),
     };
     if (found.origin?.isUniqueTimestamp === true) return { ...column, isUniqueTimestamp: true };
     if (found.origin !== undefined && found.type.name === 'double') return { ...column, isStoredDouble: true };
@@ -433,12 +432,7 @@ export class ExpressionBinder implements EnclosingClause {
   }
 }
 
-const qualifiedNameCache = new WeakMap<ScopeColumn, string>();
-
-/**
- * Returns the column's qualified name. `sources` caches it, because a long condition names the same columns many times.
- */
 function qualifiedNameOf({ relation, name }: ScopeColumn): string {
-  const parts = [relation.database, relation.alias, name].filter((part) => part !== '');
-  return parts.map(quoteIdentifier).join('.');
+  const prefixOf = (part: string): string => (part === '' ? '' : `${quoteIdentifier(part)}.`);
+  return prefixOf(relation.database) + prefixOf(relation.alias) + quoteIdentifier(name);
 }

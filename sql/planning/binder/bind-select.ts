@@ -4,6 +4,7 @@
  * determine its output.
  */
 
+import { flatMap } from '../../../base/index.ts';
 import { type Expression, sqlErrors } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
 import { ExpressionIndex } from '../plan/expression-index.ts';
@@ -88,7 +89,7 @@ export function bindSelect(
   block.isUngrouped = !isAggregated && !node.distinct;
   const requests = bindOrderBy(tail.orderBy, items, { ...clauses, clause: 'order clause' }, isAggregated);
 
-  const anyValues = new Set(requests.flatMap(({ item }) => argumentsOfAnyValue(item.expression)));
+  const anyValues = new Set(flatMap(requests, ({ item }) => argumentsOfAnyValue(item.expression)));
   let stage: BlockExpressions = {
     items,
     having,
@@ -243,14 +244,15 @@ function bindGroupBy(
   items: readonly SelectItem[],
   options: ExpressionBinderOptions & { readonly aggregates: AggregateCollector; readonly windows: WindowCollector },
 ): readonly Expression[] {
+  if (node.groupBy === undefined) return [];
   const clause = 'group statement';
   const collectors = { aggregates: undefined, windows: undefined };
   const binder = new ExpressionBinder({ ...options, ...collectors, clause, aliases: 'fallback', literals: 'constant' });
   const later = new Set([
     ...options.aggregates.calls.map((call) => call.uid),
-    ...options.windows.windows.flatMap((window) => window.calls.map((call) => call.uid)),
+    ...flatMap(options.windows.windows, (window) => window.calls.map((call) => call.uid)),
   ]);
-  return (node.groupBy?.items ?? []).map(({ expression }) => {
+  return node.groupBy.items.map(({ expression }) => {
     const ordinal = ordinalOf(expression);
     const bound =
       ordinal === undefined
@@ -308,6 +310,7 @@ function bindOrderBy(
   options: ExpressionBinderOptions,
   isAggregated: boolean,
 ): readonly SortRequest[] {
+  if (orderBy.length === 0) return [];
   const binder = new ExpressionBinder({ ...options, aliases: 'fallback', literals: 'constant' });
   const aliasBinder = new ExpressionBinder({ ...options, aliases: 'first', literals: 'constant' });
   let positions: ExpressionIndex<number> | undefined;
@@ -332,7 +335,7 @@ function bindOrderBy(
 /** Returns the columns that appear in the arguments of ANY_VALUE(). */
 function argumentsOfAnyValue(expression: Expression): readonly number[] {
   if (expression.kind !== 'call') return [];
-  return expression.name === 'any_value' ? [...columnUids(expression)] : expression.args.flatMap(argumentsOfAnyValue);
+  return expression.name === 'any_value' ? [...columnUids(expression)] : flatMap(expression.args, argumentsOfAnyValue);
 }
 
 /** Rewrites an expression of an ungrouped query: ANY_VALUE(x) becomes x, and GROUPING throws 1111. */

@@ -2,6 +2,7 @@
  * Binds views. A view's SELECT is parsed and bound at each reference, with the view's database as the current database.
  */
 
+import { flatMap } from '../../../base/index.ts';
 import { type Expression, sqlErrors, type TableInfo } from '../../../engine/index.ts';
 import { parse, type Select } from '../../../parser/index.ts';
 import { readPrivileges } from '../../schema/privilege/read-tables.ts';
@@ -103,7 +104,7 @@ function bindSelect(context: BindContext, node: Select): BoundSelect {
   const conditions = node.where === undefined ? [] : whereConditions(binder.bind(node.where), block);
   const items = binder.with({ clause: 'field list' });
   const computed = new Map<PlanColumn, Expression>();
-  const columns = node.items.flatMap((item): readonly Omit<ScopeColumn, 'relation'>[] => {
+  const columns = flatMap(node.items, (item): readonly Omit<ScopeColumn, 'relation'>[] => {
     if (item.kind === 'wildcard') return from.scope.expand(item.schema?.name, item.table?.name) ?? [];
     const bound = items.bind(item.expression);
     const plain = bound.kind === 'column' ? from.scope.columns.find(({ uid }) => uid === bound.index) : undefined;

@@ -4,7 +4,7 @@
  * they are read.
  */
 
-import type { Steps } from '../../../base/index.ts';
+import { flatMap, type Steps } from '../../../base/index.ts';
 import { type Expression, isNumeric, sqlErrors, type TableInfo } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
 import { partitionFunction } from '../../schema/partition/partition-function.ts';
@@ -190,10 +190,10 @@ function* finishWritePlan(
 ): Steps<PreparedPlan> {
   const available = new Map(plan.columns.map((column) => [column.uid, column]));
   const wanted = uidsOf(
-    targets.flatMap((target) => target.columns.filter((_, i) => isWanted(target, target.offsets[i] ?? -1))),
+    flatMap(targets, (target) => target.columns.filter((_, i) => isWanted(target, target.offsets[i] ?? -1))),
   );
   for (const uid of reads) wanted.add(uid);
-  const columns = [...wanted].flatMap((uid) => available.get(uid) ?? []);
+  const columns = flatMap([...wanted], (uid) => available.get(uid) ?? []);
   const locked = lockTargets(plan, new Set<LogicalPlan>(targets), lock);
   return yield* planLogical(keepColumns(locked, columns), source.context);
 }
@@ -283,7 +283,7 @@ export function* bindUpdate(node: ast.Update, environment: PlanEnvironment): Ste
 
 /** Returns the tables that FROM names, directly or through updatable views. */
 function sourceTables({ tables, views }: WriteRowSource): readonly DataSource[] {
-  return [...tables.values(), ...[...views.values()].flatMap((view) => view.tables)];
+  return [...tables.values(), ...flatMap([...views.values()], (view) => view.tables)];
 }
 
 /**

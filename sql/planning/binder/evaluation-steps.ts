@@ -12,6 +12,7 @@
  *     IF(c, r, 0)
  */
 
+import { flatMap } from '../../../base/index.ts';
 import { type CallExpression, coercibilityOf, type Expression } from '../../../engine/index.ts';
 import {
   columnOf,
@@ -54,7 +55,7 @@ export function withSubqueryOperands(
   expressions: readonly Expression[],
   applies: readonly PendingApply[],
 ): Expression[] {
-  const operands = applies.flatMap(({ mode, plan }) => [
+  const operands = flatMap(applies, ({ mode, plan }) => [
     ...(mode.kind === 'quantified' ? [mode.comparison] : []),
     ...(plan.kind === 'stored-call' || plan.kind === 'values' ? expressionsOf(plan) : []),
   ]);
@@ -62,7 +63,7 @@ export function withSubqueryOperands(
 }
 
 export function outputColumnIds(applies: Iterable<PendingApply>): Set<number> {
-  return uidsOf([...applies].flatMap(({ output }) => output));
+  return uidsOf(flatMap([...applies], ({ output }) => output));
 }
 
 export class EvaluationSteps {

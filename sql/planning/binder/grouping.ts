@@ -3,6 +3,7 @@
  * that is used afterwards becomes ANY_VALUE of the group, if ONLY_FULL_GROUP_BY allows it (`functional-dependency.ts`).
  */
 
+import { flatMap } from '../../../base/index.ts';
 import {
   type Datum,
   type Expression,
@@ -183,13 +184,16 @@ function groupingCall(
 function ungroupedColumns(request: GroupByPlanInput, groups: readonly GroupByKey[], used: Set<number>): PlanColumn[] {
   const known = new Set<number>([
     ...groups.map((group) => group.output.uid),
-    ...groups.flatMap(({ expression }) => (expression.kind === 'column' ? [expression.index] : [])),
+    ...flatMap(groups, ({ expression }) => (expression.kind === 'column' ? [expression.index] : [])),
     ...request.aggregates.map((call) => call.uid),
-    ...request.stage.applies.flatMap((apply) => apply.output.map((column) => column.uid)),
-    ...request.stage.windows.windows.flatMap((window) => window.calls.map((call) => call.uid)),
+    ...flatMap(request.stage.applies, (apply) => apply.output.map((column) => column.uid)),
+    ...flatMap(request.stage.windows.windows, (window) => window.calls.map((call) => call.uid)),
   ]);
   const available = new Map(request.child.columns.map((column) => [column.uid, column]));
-  return [...used].filter((uid) => !known.has(uid)).flatMap((uid) => available.get(uid) ?? []);
+  return flatMap(
+    [...used].filter((uid) => !known.has(uid)),
+    (uid) => available.get(uid) ?? [],
+  );
 }
 
 function stageExpressions(stage: BlockExpressions): readonly Expression[] {

@@ -7,12 +7,13 @@ import { runToCompletion, type Steps } from '../../../base/index.ts';
 import type { QueryBody, QueryExpression, Select } from '../../../parser/index.ts';
 import { buildPhysical } from '../optimizer/physical-builder.ts';
 import { pushDown } from '../optimizer/push-down.ts';
-import { optimize, rewriteSubqueries } from '../optimizer/rules/optimize.ts';
-import { checkPlanHeight } from '../plan/expansion-limit.ts';
+import { hasSubqueries, optimize, rewriteSubqueries } from '../optimizer/rules/optimize.ts';
+import { checkedNodeKinds } from '../plan/expansion-limit.ts';
 import type { CteDefinition, FoundRowsMode, LogicalPlan } from '../plan/logical-plan.ts';
 import type { PhysicalPlan } from '../plan/physical-plan.ts';
 import { firstRow } from '../plan/plan-builders.ts';
 import { mapChildren } from '../plan/plan-walk.ts';
+import { clearPlanningCaches } from '../plan/planning-cache.ts';
 import { BindContext, type BinderCallbacks, type InitialSubquery, type PlanEnvironment } from './bind-context.ts';
 import { bindLiteralLists } from './bind-literal-lists.ts';
 import { bindQuery } from './bind-query.ts';
@@ -118,13 +119,19 @@ function* optimizeToPhysicalPlan(
   choose: (optimized: LogicalPlan) => PhysicalPlan,
 ): Steps<PhysicalPlan> {
   const trace = context.environment.trace?.bind(context.environment);
-  checkPlanHeight(bound);
+  const kinds = checkedNodeKinds(bound);
   yield;
   trace?.('bound', bound);
-  const ordered = fixEvaluationOrder(context.hasStoredCalls ? delayViewCalls(bound, context) : bound, context);
-  const optimized = optimize(rewriteSubqueries(ordered, context, trace), context, trace);
-  yield;
-  const chosen = choose(optimized);
-  yield;
-  return chosen;
+  try {
+    const delayed = context.hasStoredCalls ? delayViewCalls(bound, context) : bound;
+    const ordered = hasSubqueries(kinds) ? fixEvaluationOrder(delayed, context) : delayed;
+    const options = { trace, kinds };
+    const optimized = optimize(rewriteSubqueries(ordered, context, options), context, options);
+    yield;
+    const chosen = choose(optimized);
+    yield;
+    return chosen;
+  } finally {
+    clearPlanningCaches();
+  }
 }

@@ -1,5 +1,6 @@
 /** FOR UPDATE and FOR SHARE: marks the stored tables whose rows are locked as they are read. */
 
+import { flatMap } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
 import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
@@ -18,7 +19,7 @@ export function rowLock(alias: string, clauses: readonly ast.LockingClause[] | u
 
 /** Throws 3568 for FOR UPDATE OF a table that FROM does not name. */
 export function checkLockedNames(relations: readonly Relation[], clauses: readonly ast.LockingClause[]): void {
-  for (const { name } of clauses.flatMap((clause) => clause.tables)) {
+  for (const { name } of flatMap(clauses, (clause) => clause.tables)) {
     if (!relations.some((relation) => relation.alias === name.name)) throw sqlErrors.unresolvedTableLock(name.name);
   }
 }

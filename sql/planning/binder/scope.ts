@@ -131,8 +131,8 @@ export class FromScope {
     const candidates = table === undefined ? this.visible : this.columns;
     let found: ScopeColumn | undefined;
     for (const column of candidates) {
-      if (column.name.toLowerCase() !== name) continue;
       if (table !== undefined && !matchesTable(column.relation, schema, table)) continue;
+      if (column.name !== name && column.name.toLowerCase() !== name) continue;
       if (found !== undefined && found.uid !== column.uid) throw sqlErrors.nonUniq(displayName(reference), clause);
       found ??= column;
     }

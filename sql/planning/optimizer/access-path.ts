@@ -5,6 +5,7 @@
  * prefix indexes), so every condition that the ranges do not cover exactly remains as a filter.
  */
 
+import { flatMap, memoized } from '../../../base/index.ts';
 import {
   type Expression,
   type FieldType,
@@ -69,7 +70,9 @@ export function providesOrder(
   if (path.search !== undefined || hasDynamicRanges(path)) return undefined;
   const { parts, isUnique } = indexEntryOrder(source.table, path.index);
   // Rows arrive in the order of the whole key. Parts that are fixed to one value can be skipped.
-  const fixed = new Set(path.ranges.points.flatMap(({ values }, i) => (values.length === 1 ? [parts[i]?.offset] : [])));
+  const fixed = new Set(
+    flatMap(path.ranges.points, ({ values }, i) => (values.length === 1 ? [parts[i]?.offset] : [])),
+  );
   let at = 0;
   let direction: 'forward' | 'reverse' | undefined;
   for (const item of order) {
@@ -102,8 +105,19 @@ export interface KeyPart {
 /** The key part of a table whose handle is the hidden row id. */
 const ROW_ID: KeyPart = { offset: -1, type: fieldTypes.bigint(), prefix: false, descending: false, isLegacy: false };
 
+type KeyProperty<Value> = (table: TableInfo, index: IndexInfo | undefined) => Value;
+
+/** Caches a property of a key for as long as the definitions of its table and its index are in use. */
+function cachedByKey<Value>(compute: KeyProperty<Value>): KeyProperty<Value> {
+  const byTable = new WeakMap<TableInfo, WeakMap<object, Value>>();
+  return (table, index) => {
+    const byIndex = memoized(byTable, table, () => new WeakMap<object, Value>());
+    return byIndex.get(index ?? table) ?? memoized(byIndex, index ?? table, () => compute(table, index));
+  };
+}
+
 /** Returns the parts of an index, or of the clustered primary key. A hidden row id has none. */
-export function keyParts(table: TableInfo, index: IndexInfo | undefined): readonly KeyPart[] {
+export const keyParts = cachedByKey((table, index): readonly KeyPart[] => {
   const chosen = index ?? clusteredKey(table);
   return (chosen?.columns ?? []).map((part) => {
     const { type } = table.columns[part.columnOffset] as { readonly type: FieldType };
@@ -116,7 +130,7 @@ export function keyParts(table: TableInfo, index: IndexInfo | undefined): readon
       isLegacy: chosen?.hasLegacyKeys === true && hasTwoKeyFormats(type),
     };
   });
-}
+});
 
 /** Returns whether two values have the same key in this part exactly if they are equal. */
 export function hasExactKeys({ prefix, isLegacy }: KeyPart): boolean {
@@ -146,12 +160,12 @@ export function suffixColumns(table: TableInfo, index: IndexInfo | undefined): r
 }
 
 /** Returns the parts that ranges can restrict: the key parts, followed by those of `suffixColumns`, or the hidden row id. */
-export function rangeKeyParts(table: TableInfo, index: IndexInfo | undefined): readonly KeyPart[] {
+export const rangeKeyParts = cachedByKey((table, index): readonly KeyPart[] => {
   if (index === undefined && !hasClusteredPrimaryKey(table)) return [ROW_ID];
   const parts = keyParts(table, index);
   const { length } = suffixColumns(table, index);
   return length === 0 ? parts : [...parts, ...keyParts(table, undefined).slice(0, length)];
-}
+});
 
 /**
  * Returns whether the entries of the index end with a BIGINT UNSIGNED handle. It is stored as a signed number, so the
@@ -205,23 +219,22 @@ export function paddedOrderOf(
 }
 
 /** Returns the storage order of an index or of the table: its key parts, followed by the handle. */
-function indexEntryOrder(
-  table: TableInfo,
-  index: IndexInfo | undefined,
-): { readonly parts: readonly KeyPart[]; readonly isUnique: boolean } {
-  const parts = keyParts(table, index);
-  const isWhole = parts.length > 0 && parts.every(({ prefix, type }) => !prefix && !type.nullable);
-  const mayHaveDuplicates = parts.some(({ isLegacy }) => isLegacy) && (index === undefined || index.unique);
-  if (mayHaveDuplicates) return { parts, isUnique: false };
-  if (isWhole && (index === undefined || index.unique)) return { parts, isUnique: true };
-  // In a global index, the partition id precedes a hidden row id.
-  if (isGlobalIndex(index) && !hasClusteredPrimaryKey(table)) return { parts, isUnique: false };
-  const known = new Set(parts.map(({ offset }) => offset));
-  const handle = rangeKeyParts(table, undefined);
-  if (hasUnsignedIntPrimaryKey(table) && !hasUnsignedSuffix(table, index)) return { parts, isUnique: false };
-  const isUnique = !handle.some(({ isLegacy }) => isLegacy);
-  return { parts: [...parts, ...handle.filter(({ offset }) => !known.has(offset))], isUnique };
-}
+const indexEntryOrder = cachedByKey(
+  (table, index): { readonly parts: readonly KeyPart[]; readonly isUnique: boolean } => {
+    const parts = keyParts(table, index);
+    const isWhole = parts.length > 0 && parts.every(({ prefix, type }) => !prefix && !type.nullable);
+    const mayHaveDuplicates = parts.some(({ isLegacy }) => isLegacy) && (index === undefined || index.unique);
+    if (mayHaveDuplicates) return { parts, isUnique: false };
+    if (isWhole && (index === undefined || index.unique)) return { parts, isUnique: true };
+    // In a global index, the partition id precedes a hidden row id.
+    if (isGlobalIndex(index) && !hasClusteredPrimaryKey(table)) return { parts, isUnique: false };
+    const known = new Set(parts.map(({ offset }) => offset));
+    const handle = rangeKeyParts(table, undefined);
+    if (hasUnsignedIntPrimaryKey(table) && !hasUnsignedSuffix(table, index)) return { parts, isUnique: false };
+    const isUnique = !handle.some(({ isLegacy }) => isLegacy);
+    return { parts: [...parts, ...handle.filter(({ offset }) => !known.has(offset))], isUnique };
+  },
+);
 
 /** Returns whether each range is one whole key of a unique index, and so holds at most one row. NULL is not unique. */
 export function isUniqueKeyLookup({ table, index, ranges }: KeyAccess & { readonly table: TableInfo }): boolean {
@@ -293,7 +306,7 @@ export interface Conjunct {
 }
 
 export function conjunctsOf(facts: readonly SargablePredicate[]): readonly Conjunct[] {
-  return facts.flatMap((fact) => flattenConditions('and', [fact.condition]).map((condition) => ({ condition, fact })));
+  return flatMap(facts, (fact) => flattenConditions('and', [fact.condition]).map((condition) => ({ condition, fact })));
 }
 
 interface MatchedRanges {
@@ -304,8 +317,17 @@ interface MatchedRanges {
   readonly seeks: number;
 }
 
+const WHOLE_KEY: MatchedRanges = {
+  ranges: { points: [], low: undefined, high: undefined, condition: undefined },
+  answered: new Set(),
+  seeks: 1,
+};
+
 /** Returns the ranges that the conjuncts allow for a key with these parts. */
 export function matchKeyRanges(parts: readonly KeyPart[], conjuncts: readonly Conjunct[]): MatchedRanges {
+  const [first] = parts;
+  const isOnOtherPart = ({ condition }: Conjunct): boolean => 'part' in condition && condition.part !== first?.offset;
+  if (conjuncts.every(isOnOtherPart)) return WHOLE_KEY;
   const points: KeyPoint[] = [];
   const answered = new Set<Conjunct>();
   let alternatives = 1;
@@ -414,7 +436,7 @@ function isCoveringIndex(source: DataSource, index: IndexInfo): boolean {
  * Returns the offsets of the columns that can be read from an index entry: its full columns and the handle, except
  * handle strings that the key does not preserve. −1 is the hidden row id.
  */
-export function coveredColumns(table: TableInfo, index: IndexInfo): ReadonlySet<number> {
+export const coveredColumns = cachedByKey((table, index): ReadonlySet<number> => {
   const handle = rangeKeyParts(table, undefined).filter(({ type }) => !needsRestoredData(type));
   return new Set([...keyParts(table, index), ...handle].filter(({ prefix }) => !prefix).map(({ offset }) => offset));
-}
+});

@@ -2,7 +2,7 @@
  * Cardinality estimation: derives the row count of a plan from table statistics, through filters, joins and grouping.
  */
 
-import { groupBy } from '../../../base/index.ts';
+import { flatMap, groupBy } from '../../../base/index.ts';
 import type { Expression } from '../../../engine/index.ts';
 import { type ColumnOrigin, type ColumnOrigins, columnOrigins } from '../plan/column-origins.ts';
 import {
@@ -27,6 +27,7 @@ import {
   type WindowPlan,
 } from '../plan/logical-plan.ts';
 import { expressionsOf, firstSource } from '../plan/plan-walk.ts';
+import { planningCache } from '../plan/planning-cache.ts';
 import { equiKeys } from './equi-keys.ts';
 import { impliedByOr } from './rules/implied-conditions.ts';
 import { originOf, selectivityOf, selectivityOfAll } from './selectivity.ts';
@@ -38,7 +39,7 @@ const JSON_TABLE_ROWS = 2;
 /** Products of estimates are capped here, so that the costs derived from them stay finite. */
 const MAX_ROWS = 1e100;
 
-const rowEstimateCache = new WeakMap<LogicalPlan, number>();
+const rowEstimateCache = planningCache<LogicalPlan, number>();
 
 /** Returns a finite number that is not negative, whatever the statistics say. Plans are immutable, so the result is cached. */
 export function estimateRows(plan: LogicalPlan): number {
@@ -149,7 +150,7 @@ function unmatchedRowFraction(plan: LogicalPlan, uid: number): number | undefine
 
 function estimateSource(source: DataSource): number {
   const { conditions, figures } = source;
-  if (isUnique(source, columnUidsOfAll(conditions.flatMap((condition) => argumentsOf(condition, '='))))) return 1;
+  if (isUnique(source, columnUidsOfAll(flatMap(conditions, (condition) => argumentsOf(condition, '='))))) return 1;
   return Math.max(1, figures.rows * selectivityOfAll(conditions, columnOrigins(source)));
 }
 

@@ -4,6 +4,7 @@
  * column's offset in the table. `access-path.ts` matches the result against each index.
  */
 
+import { flatMap } from '../../../base/index.ts';
 import {
   type CallExpression,
   type Collation,
@@ -45,7 +46,7 @@ export interface SargablePredicate {
 
 export function sargablePredicates(source: DataSource): readonly SargablePredicate[] {
   const reader = new PredicateExtractor(source);
-  return source.conditions.flatMap((condition) => {
+  return flatMap(source.conditions, (condition) => {
     const found = reader.extract(condition, false);
     return found === undefined ? [] : [{ source: condition, ...found }];
   });
@@ -360,7 +361,7 @@ function comparesWithoutConversion(column: FieldType, value: FieldType): boolean
 
 export function flattenConditions(kind: 'and' | 'or', conditions: readonly KeyCondition[]): readonly KeyCondition[] {
   if (!conditions.some((condition) => condition.kind === kind)) return conditions;
-  return conditions.flatMap((condition) =>
+  return flatMap(conditions, (condition) =>
     condition.kind === kind && !('listedRows' in condition) ? condition.conditions : [condition],
   );
 }

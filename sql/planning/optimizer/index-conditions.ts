@@ -4,6 +4,7 @@
  * of resulting ranges is limited, and conditions that would exceed the limit remain filters.
  */
 
+import { flatMap } from '../../../base/index.ts';
 import { MAX_RANGES } from '../plan/key-ranges.ts';
 import type { KeyCondition, KeyRanges } from '../plan/physical-plan.ts';
 import type { Conjunct, KeyPart } from './access-path.ts';
@@ -27,7 +28,7 @@ export function rangesAfterPoints(
   if (part === undefined || !conjuncts.some(({ condition }) => restrictsKeyPart(condition, part.offset)))
     return NO_TRAILING_RANGES;
   const positions = new Map(parts.slice(first).map(({ offset }, i) => [offset, first + i]));
-  const placed = conjuncts.flatMap((conjunct) => {
+  const placed = flatMap(conjuncts, (conjunct) => {
     const condition = mapToKeyParts(conjunct.condition, positions);
     return condition === undefined ? [] : [{ conjunct, condition, leads: restrictsKeyPart(condition, first) }];
   });

@@ -4,11 +4,12 @@
  * statement that locks what it scans, and an index that both narrows the rows and orders them for a LIMIT.
  */
 
-import { memoized } from '../../../base/index.ts';
+import { flatMap, memoized } from '../../../base/index.ts';
 import { type Expression, isGlobalIndex } from '../../../engine/index.ts';
 import { isRestricted } from '../plan/key-ranges.ts';
 import type { DataSource, SortItem } from '../plan/logical-plan.ts';
 import { hasDynamicRanges } from '../plan/physical-plan.ts';
+import { planningCache } from '../plan/planning-cache.ts';
 import {
   type AccessPath,
   conjunctsOf,
@@ -38,9 +39,9 @@ const TINY_TABLE_ROWS = 100;
 /** An index merge of at most this many rows returns its first row about as soon as a scan does. */
 const SMALL_INDEX_MERGE_ROWS = 100;
 
-const accessPathCache = new WeakMap<DataSource, readonly AccessPath[]>();
+const accessPathCache = planningCache<DataSource, readonly AccessPath[]>();
 
-/** Returns every way to read the table. Plans are immutable, so the result is cached. */
+/** Returns the ways to read the table. Plans are immutable, so the result is cached. */
 export function accessPaths(source: DataSource): readonly AccessPath[] {
   return memoized(accessPathCache, source, findPaths);
 }
@@ -52,8 +53,11 @@ function findPaths(source: DataSource): readonly AccessPath[] {
     return [fullScanPath(source, source.estimatedRows, source.estimatedRows * COLUMNAR_ROW_COST)];
   const facts = conjunctsOf(sargablePredicates(source));
   const withSkipping = (path: AccessPath): readonly AccessPath[] => [path, ...skipScanPaths(source, path, facts)];
-  const records = withSkipping(rangeAccessPath(source, undefined, facts));
-  const indexes = usableIndexes(source).flatMap((index) => indexPaths(source, index, facts).flatMap(withSkipping));
+  const byRecordKey = rangeAccessPath(source, undefined, facts);
+  // No other path is better than reading one row by its key.
+  if (byRecordKey.isPoint && source.indexHints.force === undefined) return [byRecordKey];
+  const records = withSkipping(byRecordKey);
+  const indexes = flatMap(usableIndexes(source), (index) => flatMap(indexPaths(source, index, facts), withSkipping));
   if (source.indexHints.force !== undefined && indexes.length > 0) return indexes;
   const search = fulltextAccessPath(source);
   return search === undefined

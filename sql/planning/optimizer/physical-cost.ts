@@ -10,6 +10,7 @@ import {
   type PhysicalScan,
   physicalChildren,
 } from '../plan/physical-plan.ts';
+import { planningCache } from '../plan/planning-cache.ts';
 import { isUniqueKeyLookup } from './access-path.ts';
 import {
   APPLY_ROW_COST,
@@ -57,10 +58,11 @@ export const PLAN_TIME_ESTIMATES: RuntimeRowEstimates = {
 
 export class PhysicalCosts {
   readonly #estimates: RuntimeRowEstimates;
-  readonly #cache = new WeakMap<PhysicalPlan, PlanCost>();
+  readonly #cache: Map<PhysicalPlan, PlanCost>;
 
-  constructor(estimates: RuntimeRowEstimates = PLAN_TIME_ESTIMATES) {
+  constructor(estimates: RuntimeRowEstimates = PLAN_TIME_ESTIMATES, cache = new Map<PhysicalPlan, PlanCost>()) {
     this.#estimates = estimates;
+    this.#cache = cache;
   }
 
   of(plan: PhysicalPlan): PlanCost {
@@ -149,7 +151,7 @@ function scanFractionUntilLimit({ dag, lookup, scan, estimatedRows }: PhysicalRe
   return stopsEarly ? Math.min(1, estimatedRows / Math.max(1, outputRows(scan))) : 1;
 }
 
-const columnarPlans = new WeakMap<PhysicalPlan, boolean>();
+const columnarPlans = planningCache<PhysicalPlan, boolean>();
 
 /** Returns whether the operator belongs to a pipeline that starts at a columnar replica. */
 function runsOnColumnarEngine(plan: PhysicalPlan): boolean {
@@ -228,7 +230,7 @@ export function sumCosts(costs: readonly PlanCost[], own = 0): PlanCost {
   );
 }
 
-const planTimeCosts = new PhysicalCosts();
+const planTimeCosts = new PhysicalCosts(PLAN_TIME_ESTIMATES, planningCache());
 /** MySQL's EXPLAIN counts 0.1 for a row that is read in order. */
 const MYSQL_COST_SCALE = 0.1;
 

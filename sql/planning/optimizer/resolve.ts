@@ -20,18 +20,19 @@ export function positionsOf(columns: readonly PlanColumn[]): Map<number, number>
 }
 
 export class ColumnResolver {
-  readonly #positionsByUid: ReadonlyMap<number, number>;
+  readonly #columns: readonly PlanColumn[];
+  #positionsByUid: ReadonlyMap<number, number> | undefined;
   readonly #outerColumnSlots: OuterColumnSlots;
 
   constructor(columns: readonly PlanColumn[], outer: OuterColumnSlots) {
-    this.#positionsByUid = positionsOf(columns);
+    this.#columns = columns;
     this.#outerColumnSlots = outer;
   }
 
   expression = (expression: Expression): Expression =>
     rewrite(expression, (node) => {
       if (node.kind !== 'column') return undefined;
-      const position = this.#positionsByUid.get(node.index);
+      const position = (this.#positionsByUid ??= positionsOf(this.#columns)).get(node.index);
       if (position !== undefined) return position === node.index ? node : { ...node, index: position };
       const slot = this.#outerColumnSlots.get(node.index);
       assert(slot !== undefined, `column ${node.name} (${node.index}) is neither an input column nor an outer column`);

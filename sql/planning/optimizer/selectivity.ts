@@ -1,5 +1,6 @@
 /** Selectivity estimation: the fraction of rows that satisfy a condition, from column statistics. */
 
+import { flatMap } from '../../../base/index.ts';
 import { type CallExpression, type Expression, localTimeOperand, RowSet } from '../../../engine/index.ts';
 import type { ColumnEstimates, TableEstimates, ValueBound } from '../../schema/statistics/table-estimates.ts';
 import type { ColumnOrigin, ColumnOrigins } from '../plan/column-origins.ts';
@@ -17,7 +18,7 @@ const LIKE_SELECTIVITY = 0.1;
 export function selectivityOfAll(conditions: readonly Expression[], origins: ColumnOrigins): number {
   const facts = new ColumnConstraints();
   // A constant condition, such as `1 = 1`, passes all rows or none, and the plan only matters if it passes all.
-  const parts = conditions.flatMap((condition) => conjuncts(condition)).filter((part) => !isExecutionConstant(part));
+  const parts = flatMap(conditions, (condition) => conjuncts(condition)).filter((part) => !isExecutionConstant(part));
   let share = 1;
   for (const part of withoutRedundantInLists(parts, origins))
     if (!facts.take(part, origins)) share *= selectivityOf(part, origins);

@@ -4,6 +4,7 @@
  * and those passes do not yield the event loop.
  */
 
+import { flatMap } from '../../../base/index.ts';
 import type { Expression } from '../../../engine/index.ts';
 import { nestingTooDeep } from '../../../parser/index.ts';
 import { childrenOf, type LogicalPlan } from './logical-plan.ts';
@@ -63,11 +64,14 @@ export class ExpansionBudget {
 /** Each correlated subquery of a block adds a level. The optimizer's rules recurse, and overflow the stack near 1,700. */
 const MAX_PLAN_HEIGHT = 1_536;
 
-/** Throws 1436 for a plan that is too high for recursive passes. The check itself does not recurse. */
-export function checkPlanHeight(plan: LogicalPlan): void {
+/** Returns the kinds of a plan's nodes. Throws 1436 if it is too high for recursive passes. This pass does not recurse. */
+export function checkedNodeKinds(plan: LogicalPlan): ReadonlySet<LogicalPlan['kind']> {
+  const kinds = new Set<LogicalPlan['kind']>();
   let level: readonly LogicalPlan[] = [plan];
   for (let height = 1; level.length > 0; height++) {
     if (height > MAX_PLAN_HEIGHT) throw nestingTooDeep();
-    level = level.flatMap(childrenOf);
+    for (const { kind } of level) kinds.add(kind);
+    level = flatMap(level, childrenOf);
   }
+  return kinds;
 }

@@ -1,5 +1,6 @@
 /** Walking, comparing and rewriting bound expressions. All functions are pure and share unchanged subtrees. */
 
+import { flatMap } from '../../../base/index.ts';
 import {
   asTruthValue,
   type CallExpression,
@@ -46,7 +47,7 @@ export function argumentsOf(expression: Expression, ...names: readonly string[])
 
 /** Returns the uids of those expressions that are columns. */
 export function bareColumnUids(expressions: readonly Expression[]): Set<number> {
-  return new Set(expressions.flatMap((expression) => (expression.kind === 'column' ? [expression.index] : [])));
+  return new Set(flatMap(expressions, (expression) => (expression.kind === 'column' ? [expression.index] : [])));
 }
 
 export function uidsOf(columns: readonly PlanColumn[]): Set<number> {

@@ -1,5 +1,6 @@
 /** Traverses and rebuilds logical plans, and finds the outer columns that a plan references. */
 
+import { flatMap } from '../../../base/index.ts';
 import { type Expression, type FieldType, isPure, type WindowDescriptor } from '../../../engine/index.ts';
 import {
   callsWithSideEffects,
@@ -125,7 +126,7 @@ export function expressionsOf(plan: LogicalPlan): readonly Expression[] {
 }
 
 export function aggregationExpressions(plan: Pick<Aggregation, 'groupBy' | 'aggregates'>): readonly Expression[] {
-  const ofCalls = plan.aggregates.flatMap(({ descriptor }) => [...descriptor.args, ...sortKeys(descriptor.orderBy)]);
+  const ofCalls = flatMap(plan.aggregates, ({ descriptor }) => [...descriptor.args, ...sortKeys(descriptor.orderBy)]);
   return [...plan.groupBy, ...ofCalls];
 }
 
@@ -153,18 +154,38 @@ function frameExpressions(frame: WindowFrame | undefined): readonly Expression[]
   );
 }
 
-/** Yields the nodes of a plan and of the CTEs that it reads, visiting each CTE once. */
-export function* nodesOf(plan: LogicalPlan, ctes = new Set<CteDefinition>()): Generator<LogicalPlan> {
-  yield plan;
-  for (const child of childrenOf(plan)) yield* nodesOf(child, ctes);
-  if (plan.kind !== 'cte-reference' || ctes.has(plan.definition)) return;
-  ctes.add(plan.definition);
-  if (plan.definition.plan !== undefined) yield* nodesOf(plan.definition.plan, ctes);
+/** Returns the first node of a plan, or of a CTE that it reads, that passes the test. Each CTE is visited once. */
+function findNode(
+  root: LogicalPlan,
+  test: (node: LogicalPlan) => boolean,
+  ctes?: Set<CteDefinition>,
+): LogicalPlan | undefined {
+  let seen = ctes;
+  const pending = [root];
+  for (let node = pending.pop(); node !== undefined; node = pending.pop()) {
+    if (test(node)) return node;
+    const children = childrenOf(node);
+    for (let i = children.length - 1; i >= 0; i--) pending.push(children[i] as LogicalPlan);
+    if (node.kind !== 'cte-reference' || (seen ??= new Set()).has(node.definition)) continue;
+    seen.add(node.definition);
+    if (node.definition.plan !== undefined) pending.push(node.definition.plan);
+  }
+  return undefined;
+}
+
+/** Returns the nodes of a plan and of the CTEs that it reads, each before its children. */
+export function nodesOf(plan: LogicalPlan, ctes?: Set<CteDefinition>): readonly LogicalPlan[] {
+  const nodes: LogicalPlan[] = [];
+  const collect = (node: LogicalPlan): boolean => {
+    nodes.push(node);
+    return false;
+  };
+  findNode(plan, collect, ctes);
+  return nodes;
 }
 
 export function someNode(plan: LogicalPlan, test: (node: LogicalPlan) => boolean): boolean {
-  for (const node of nodesOf(plan)) if (test(node)) return true;
-  return false;
+  return findNode(plan, test) !== undefined;
 }
 
 /** Returns whether the plan only filters and projects one table. */
@@ -181,19 +202,18 @@ export function isSelectProjectJoin(plan: LogicalPlan): boolean {
 
 /** Returns the stored tables that a plan reads, also through CTEs. */
 export function sourcesOf(plan: LogicalPlan): readonly DataSource[] {
-  return [...nodesOf(plan)].filter((node) => node.kind === 'data-source');
+  return nodesOf(plan).filter((node) => node.kind === 'data-source');
 }
 
 /** Returns the first stored table that a plan reads. */
 export function firstSource(plan: LogicalPlan): DataSource | undefined {
-  for (const node of nodesOf(plan)) if (node.kind === 'data-source') return node;
-  return undefined;
+  return findNode(plan, (node) => node.kind === 'data-source') as DataSource | undefined;
 }
 
 /** Returns the CTEs that a plan reads, directly or indirectly. */
 export function ctesOf(plan: LogicalPlan): ReadonlySet<CteDefinition> {
   const ctes = new Set<CteDefinition>();
-  for (const _ of nodesOf(plan, ctes));
+  nodesOf(plan, ctes);
   return ctes;
 }
 

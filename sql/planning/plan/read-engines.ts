@@ -23,7 +23,8 @@ export function areReadEngines(value: Datum): boolean {
   return engineNamesIn(value).every((name) => ENGINE_NAMES.has(name));
 }
 
+/** `value` is valid. */
 export function readEngines(value: Datum): ReadEngines {
-  const names = engineNamesIn(value);
+  const names = String(value ?? '').toLowerCase();
   return { rows: names.includes('tikv'), columns: names.includes('tiflash') };
 }

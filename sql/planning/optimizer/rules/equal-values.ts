@@ -1,5 +1,6 @@
 /** Carries the comparisons of a column with constants over to a value that equals the column. */
 
+import { flatMap } from '../../../../base/index.ts';
 import type { Expression } from '../../../../engine/index.ts';
 import { argumentsOf, isExecutionConstant, readsFallibleParameter, substituteColumns } from '../../plan/expressions.ts';
 import type { DataSource } from '../../plan/logical-plan.ts';
@@ -25,7 +26,7 @@ export function transitiveComparisons(
   equal: Expression,
 ): Expression[] {
   if (column.kind !== 'column' || !haveSameComparisonType(column, equal)) return [];
-  return conditions.flatMap((condition) => {
+  return flatMap(conditions, (condition) => {
     if (condition.kind !== 'call' || !COMPARISONS.has(condition.name)) return [];
     const [first, ...values] = condition.args;
     const isOnColumn = first?.kind === 'column' && first.index === column.index;

@@ -40,34 +40,60 @@ const RULES: Readonly<Record<LogicalRule, (plan: LogicalPlan, context: Optimizer
   loose_index_scan: markLooseScanGroups,
 };
 
-const MAIN_RULES: readonly LogicalRule[] = [
-  'inline_ctes',
-  'decorrelate',
-  'predicate_pushdown',
+type NodeKinds = ReadonlySet<LogicalPlan['kind']>;
+
+export interface RuleOptions {
+  readonly trace?: RuleTrace | undefined;
+  /** The kinds of nodes in the plan as it was bound. If they are known, the rules that cannot apply are skipped. */
+  readonly kinds?: NodeKinds;
+}
+
+/** Rules turn subqueries and common table expressions into nodes of any kind. */
+export function hasSubqueries(kinds: NodeKinds): boolean {
+  return kinds.has('apply') || kinds.has('cte-reference');
+}
+
+const hasJoins = (kinds: NodeKinds): boolean => kinds.has('join') || hasSubqueries(kinds);
+const hasGroups = (kinds: NodeKinds): boolean =>
+  kinds.has('aggregation') || kinds.has('distinct') || hasSubqueries(kinds);
+const hasCtes = (kinds: NodeKinds): boolean => kinds.has('cte-reference');
+
+/** A rule, and the test of whether it can change a plan with these kinds of nodes. */
+type RuleStep = readonly [LogicalRule, ((kinds: NodeKinds) => boolean)?];
+
+const SUBQUERY_RULES: readonly RuleStep[] = [
+  ['late_subqueries', hasSubqueries],
+  ['inline_shared_ctes', hasCtes],
+];
+
+const MAIN_RULES: readonly RuleStep[] = [
+  ['inline_ctes', hasCtes],
+  ['decorrelate', hasSubqueries],
+  ['predicate_pushdown'],
   // Pushdown brings conditions to further subqueries.
-  'decorrelate',
-  'unnest_scalar_subqueries',
-  'subquery_lookups',
-  'join_reorder',
-  'table_lookups',
-  'early_evaluation',
-  'predicate_pushdown',
-  'shared_cte_filters',
-  'eager_aggregation',
-  'column_pruning',
-  'loose_index_scan',
+  ['decorrelate', hasSubqueries],
+  ['unnest_scalar_subqueries', hasSubqueries],
+  ['subquery_lookups', hasSubqueries],
+  ['join_reorder', hasJoins],
+  ['table_lookups'],
+  ['early_evaluation', hasJoins],
+  ['predicate_pushdown', hasJoins],
+  ['shared_cte_filters', hasCtes],
+  ['eager_aggregation', hasGroups],
+  ['column_pruning'],
+  ['loose_index_scan', hasGroups],
 ];
 
 function applyRules(
-  rules: readonly LogicalRule[],
+  rules: readonly RuleStep[],
   plan: LogicalPlan,
   context: OptimizerContext,
-  trace?: RuleTrace,
+  { trace, kinds }: RuleOptions = {},
 ): LogicalPlan {
   const { disabled, verifies } = context.ruleSettings;
   let current = plan;
-  for (const rule of rules) {
-    if (disabled.includes(rule)) continue;
+  for (const [rule, mayApply] of rules) {
+    if ((kinds !== undefined && mayApply?.(kinds) === false) || disabled.includes(rule)) continue;
     const next = RULES[rule](current, context);
     if (verifies && next !== current) verifyRewrite(rule, current, next);
     trace?.(rule, next);
@@ -77,17 +103,18 @@ function applyRules(
 }
 
 /** Runs the rules that come before `optimize`, on a statement's plan and on all its common table expressions. */
-export function rewriteSubqueries(plan: LogicalPlan, context: OptimizerContext, trace?: RuleTrace): LogicalPlan {
+export function rewriteSubqueries(plan: LogicalPlan, context: OptimizerContext, options: RuleOptions): LogicalPlan {
+  if (options.kinds !== undefined && !hasSubqueries(options.kinds)) return plan;
   for (const definition of ctesOf(plan)) {
     const { plan: query } = definition;
     if (query !== undefined && !hasSideEffects(query))
-      definition.plan = applyRules(['inline_shared_ctes'], query, context);
+      definition.plan = applyRules([['inline_shared_ctes']], query, context);
   }
-  return applyRules(['late_subqueries', 'inline_shared_ctes'], plan, context, trace);
+  return applyRules(SUBQUERY_RULES, plan, context, options);
 }
 
-export function optimize(plan: LogicalPlan, context: OptimizerContext, trace?: RuleTrace): LogicalPlan {
-  const optimized = applyRules(MAIN_RULES, plan, context, trace);
+export function optimize(plan: LogicalPlan, context: OptimizerContext, options?: RuleOptions): LogicalPlan {
+  const optimized = applyRules(MAIN_RULES, plan, context, options);
   return hasSameUids(plan.columns, optimized.columns) ? optimized : keepColumns(optimized, plan.columns);
 }
 

@@ -3,6 +3,7 @@
  * conditions to inner joins, and factors common conjuncts out of ORs to expose join conditions.
  */
 
+import { flatMap } from '../../../../base/index.ts';
 import { type Expression, operandsOf } from '../../../../engine/index.ts';
 import { nodeCount } from '../../plan/expansion-limit.ts';
 import {
@@ -57,6 +58,7 @@ function readsOnlySide(own: ReadonlySet<number>, other: ReadonlySet<number>): Co
 }
 
 function pushConditions(plan: LogicalPlan, conditions: readonly Expression[]): LogicalPlan {
+  if (conditions.length === 0 && plan.kind === 'data-source') return plan;
   const constant = conditions.filter((condition) => mayRejectAll(condition, plan));
   if (constant.length === 0) return pushIntoNode(plan, conditions);
   const others = conditions.filter((condition) => !constant.includes(condition));
@@ -67,7 +69,7 @@ function pushIntoNode(plan: LogicalPlan, conditions: readonly Expression[]): Log
   switch (plan.kind) {
     case 'selection':
       if (plan.isFixed === true) return mapChildren(plan, (child) => pushConditions(child, conditions));
-      return pushConditions(plan.child, [...plan.conditions.flatMap(factorCommonConjuncts), ...conditions]);
+      return pushConditions(plan.child, [...flatMap(plan.conditions, factorCommonConjuncts), ...conditions]);
     case 'data-source': {
       const [fixed, movable] = partitionItems(conditions, isVolatile);
       const all = withoutDuplicateOrs([...plan.conditions, ...movable]);
@@ -113,7 +115,9 @@ export function factorCommonConjuncts(condition: Expression): readonly Expressio
 }
 
 function partitionItems<T>(items: readonly T[], test: (item: T) => boolean): readonly [readonly T[], readonly T[]] {
-  return [items.filter(test), items.filter((item) => !test(item))];
+  const [passing, failing]: [T[], T[]] = [[], []];
+  for (const item of items) (test(item) ? passing : failing).push(item);
+  return [passing, failing];
 }
 
 /** The maximum growth of a condition in one substitution. Pushing it below `a + a AS a` doubles its size. */
@@ -124,6 +128,7 @@ function isSmallAfterSubstitution(condition: Expression, byUid: ReadonlyMap<numb
 }
 
 function pushThroughProjection(plan: Projection, conditions: readonly Expression[]): LogicalPlan {
+  if (conditions.length === 0) return mapChildren(plan, pushDownPredicates);
   const byUid = new Map(computedColumns(plan));
   const staysHere = (value: Expression): boolean => (plan.isFixed === true ? value.kind === 'call' : isVolatile(value));
   const computed = uidsOf(plan.columns.filter((_, i) => staysHere(plan.expressions[i] as Expression)));
@@ -152,7 +157,7 @@ function pushIntoInnerJoin(plan: Join, conditions: readonly Expression[]): Logic
   const toRight: Expression[] = [];
   const between: Expression[] = [];
   const above: Expression[] = [];
-  for (const condition of [...plan.conditions.flatMap(factorCommonConjuncts), ...conditions]) {
+  for (const condition of [...flatMap(plan.conditions, factorCommonConjuncts), ...conditions]) {
     const usesLeft = readsAnyColumn(condition, left);
     const usesRight = readsAnyColumn(condition, right);
     if (isVolatile(condition)) above.push(condition);
@@ -166,7 +171,7 @@ function pushIntoInnerJoin(plan: Join, conditions: readonly Expression[]): Logic
   const side = (input: LogicalPlan, own: readonly Expression[]): LogicalPlan =>
     pushConditions(
       simplifyOuterJoins(input, between),
-      own.flatMap((condition) => withoutNullKeys(condition, between)),
+      flatMap(own, (condition) => withoutNullKeys(condition, between)),
     );
   const ofLeft = [...toLeft, ...transitiveConditions(toRight, between, plan.left, toLeft)];
   const ofRight = [...toRight, ...transitiveConditions(toLeft, between, plan.right, toRight)];
@@ -196,7 +201,7 @@ function pushIntoLeftJoin(plan: Join, conditions: readonly Expression[]): Logica
   const right = uidsOf(plan.right.columns);
   const [toLeft, above] = partitionItems(conditions, readsOnlySide(left, right));
   const [toRight, on] = partitionItems(
-    plan.conditions.flatMap((condition) => conjuncts(condition)),
+    flatMap(plan.conditions, (condition) => conjuncts(condition)),
     (condition) => !isVolatile(condition) && !readsAnyColumn(condition, left),
   );
   const ofRight = [...toRight, ...transitiveConditions(toLeft, on, plan.right, toRight)];
@@ -213,14 +218,14 @@ function transitiveConditions(
   target: LogicalPlan,
   known: readonly Expression[],
 ): readonly Expression[] {
-  if (filters.length === 0) return [];
+  if (filters.length === 0 || !usesOnlyColumnar(target)) return [];
   const own = uidsOf(target.columns);
-  const carried = between.flatMap((condition) => {
+  const carried = flatMap(between, (condition) => {
     const [one, other] = argumentsOf(condition, '=');
     if (one?.kind !== 'column' || other?.kind !== 'column' || own.has(one.index) === own.has(other.index)) return [];
     return own.has(one.index) ? transitiveComparisons(filters, other, one) : transitiveComparisons(filters, one, other);
   });
-  if (carried.length === 0 || !usesOnlyColumnar(target) || hasSideEffects(target)) return [];
+  if (carried.length === 0 || hasSideEffects(target)) return [];
   return carried.filter((condition) => !known.some((other) => sameExpression(other, condition)));
 }
 
@@ -238,7 +243,7 @@ function pushIntoSemiJoin(plan: Join, conditions: readonly Expression[]): Logica
   const kept = isNullAware && first !== undefined ? [first, ...on] : on;
   const required = plan.type === 'semi' ? on : [];
   const outer = simplifyOuterJoins(plan.left, required);
-  const narrowed = conditions.flatMap((condition) => withoutNullKeys(condition, required));
+  const narrowed = flatMap(conditions, (condition) => withoutNullKeys(condition, required));
   return join(plan.type, pushConditions(outer, [...narrowed, ...toLeft]), pushConditions(plan.right, toRight), kept);
 }
 
@@ -261,7 +266,7 @@ function pushThroughAggregation(plan: Aggregation, conditions: readonly Expressi
     readsAnyColumn(condition, groups) && isWhole(condition) && isSmallAfterSubstitution(condition, byUid);
   const [movable, fixed] = partitionItems(conditions, isMovable);
   const aggregates = new Set([...all].filter((uid) => !groups.has(uid)));
-  const ofGroups = fixed.flatMap((condition) => impliedByOr(condition, groups, aggregates));
+  const ofGroups = flatMap(fixed, (condition) => impliedByOr(condition, groups, aggregates));
   const child = pushSubstituted(plan.child, [...movable, ...ofGroups.filter(isMovable)], byUid);
   return select({ ...plan, child }, fixed);
 }
