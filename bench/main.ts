@@ -29,6 +29,7 @@ import { runLoad } from './load/main.ts';
 import { runMigrate } from './migrate/main.ts';
 import { runNeighbours } from './neighbours/main.ts';
 import { runOltp } from './oltp/main.ts';
+import { runPaced } from './oltp/paced.ts';
 import { runSteady } from './oltp/steady.ts';
 import { runOrm } from './orm/main.ts';
 import { everydayRequests, unseenRequests } from './orm/requests.ts';
@@ -75,6 +76,7 @@ const benchmarks: Readonly<Record<string, (argv: readonly string[]) => Promise<n
   neighbours: runNeighbours,
   oltp: runOltp,
   orm: (argv) => runOrm(everydayRequests, argv),
+  paced: runPaced,
   raft: runRaft,
   replica: runReplicaBench,
   replication: runReplication,

@@ -31,6 +31,7 @@ export interface Report {
   readonly transactions: number;
   readonly transactionsPerSecond: number;
   readonly queriesPerSecond: number;
+  readonly p50Ms: number;
   readonly p99Ms: number;
   /** Errors that sysbench ignores and retries (deadlocks, lock waits). */
   readonly ignoredErrors: number;
@@ -107,6 +108,19 @@ function figure(output: string, pattern: RegExp, what: string): number {
   return Number(match[1]);
 }
 
+/** The report has only one percentile, so the median comes from its histogram. */
+function medianIn(output: string): number {
+  const buckets = [...output.matchAll(/^ *([\d.]+) \|[* ]*(\d+)$/gm)].map(
+    ([, ms, n]) => [Number(ms), Number(n)] as const,
+  );
+  let left = buckets.reduce((sum, [, count]) => sum + count, 0) / 2;
+  for (const [ms, count] of buckets) {
+    left -= count;
+    if (left <= 0) return ms;
+  }
+  return Number.NaN;
+}
+
 /** Prepares a script for another run. `bulk_insert` always starts at the first id and needs empty tables. */
 export async function reset(script: string, target: Target, load: Load): Promise<void> {
   if (script !== BULK_SCRIPT) return;
@@ -117,11 +131,12 @@ export async function reset(script: string, target: Target, load: Load): Promise
 export async function run(script: string, target: Target, load: Load): Promise<Report> {
   const database = script === BULK_SCRIPT ? BULK_DATABASE : undefined;
   const args = commonArguments(target, load, database);
-  const output = await capture('sysbench', [script, ...args, 'run']);
+  const output = await capture('sysbench', [script, ...args, '--histogram=on', 'run']);
   return {
     transactions: figure(output, /transactions:\s+(\d+)/, 'transactions'),
     transactionsPerSecond: figure(output, /transactions:\s+\d+\s+\(([\d.]+) per sec/, 'transactions'),
     queriesPerSecond: figure(output, /queries:\s+\d+\s+\(([\d.]+) per sec/, 'queries'),
+    p50Ms: medianIn(output),
     p99Ms: figure(output, /99th percentile:\s+([\d.]+)/, '99th percentile'),
     ignoredErrors: figure(output, /ignored errors:\s+(\d+)/, 'ignored errors'),
     reconnects: figure(output, /reconnects:\s+(\d+)/, 'reconnects'),
