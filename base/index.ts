@@ -177,7 +177,7 @@ export { ResourceStack, withResource } from './resource-stack.ts';
 export { BatchSizer } from './scheduler/batch-sizer.ts';
 export { SchedulingGroup } from './scheduler/fair-queue.ts';
 export { withScheduler } from './scheduler/scheduler.ts';
-export { mapInSteps, runInSlices, runSteps, runToCompletion, type Steps } from './scheduler/steps.ts';
+export { forEachInSteps, mapInSteps, runInSlices, runSteps, runToCompletion, type Steps } from './scheduler/steps.ts';
 export {
   type Deadline,
   isKilled,

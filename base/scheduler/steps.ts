@@ -17,6 +17,13 @@ const WORK_BEFORE_PAUSE_MS = 50;
 const PAUSE_FRACTION = 1 / 4;
 const ITEMS_PER_STEP = 64;
 
+export function* forEachInSteps<T>(items: readonly T[], visit: (item: T, at: number) => void): Steps<void> {
+  for (let at = 0; at < items.length; ) {
+    visit(items[at] as T, at);
+    if (++at % ITEMS_PER_STEP === 0) yield;
+  }
+}
+
 export function* mapInSteps<T, R>(items: readonly T[], map: (item: T, at: number) => R): Steps<R[]> {
   const mapped: R[] = [];
   for (const item of items) if (mapped.push(map(item, mapped.length)) % ITEMS_PER_STEP === 0) yield;

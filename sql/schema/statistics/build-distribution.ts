@@ -1,6 +1,13 @@
-/** Builds a column's distribution from the values of a sample. */
+/** Builds a column's distribution from the values of a sample, in steps that do not grow with the sample. */
 
-import { cooperativeSort, type YieldPoint } from '../../../base/index.ts';
+import {
+  cooperativeSort,
+  forEachInSteps,
+  mapInSteps,
+  runInSlices,
+  type Steps,
+  type YieldPoint,
+} from '../../../base/index.ts';
 import { estimateDistinct, type ValueCounter } from './distinct-values.ts';
 import type { Distribution, FrequentValue } from './distribution.ts';
 
@@ -22,68 +29,81 @@ export interface ColumnSample {
   readonly fraction: number;
 }
 
+/** A distinct value of the sample, with the numbers of rows and pages that have it. */
+interface SampledValue {
+  readonly key: string;
+  readonly rows: number;
+  readonly pages: number;
+}
+
 export async function buildDistribution(sample: ColumnSample, yieldPoint: YieldPoint): Promise<Distribution> {
+  const keys = await cooperativeSort(sample.values.keys(), yieldPoint);
+  return runInSlices(distributionOf(sample, keys), yieldPoint);
+}
+
+function* distributionOf(sample: ColumnSample, sortedKeys: readonly string[]): Steps<Distribution> {
   const { values, nulls, rows, fraction } = sample;
   const { counts } = values;
   const nullShare = rows === 0 ? 0 : nulls / rows;
   const distinct = estimateDistinct(counts, fraction);
-  const keys = await cooperativeSort(values.keys(), yieldPoint);
-  const byKey = keys.map((key) => [key, values.rowsOf(key)] as const);
-  await yieldPoint();
+  const byKey = yield* mapInSteps(sortedKeys, (key) => ({ key, rows: values.rowsOf(key), pages: values.pagesOf(key) }));
   const isKnownWhole = counts.distinct <= MAX_FREQUENT_VALUES && (fraction >= 1 || counts.inOnePage === 0);
-  const chosen = isKnownWhole ? undefined : mostFrequent(byKey, sample, distinct);
+  const chosen = isKnownWhole ? undefined : yield* mostFrequent(byKey, sample, distinct);
   const frequent: FrequentValue[] = [];
-  const rest: (readonly [string, number])[] = [];
-  for (const value of byKey) {
-    const [key, count] = value;
-    if (chosen === undefined || chosen.has(key)) frequent.push({ key, share: count / rows });
+  const rest: SampledValue[] = [];
+  yield* forEachInSteps(byKey, (value) => {
+    if (chosen === undefined || chosen.has(value)) frequent.push({ key: value.key, share: value.rows / rows });
     else rest.push(value);
-  }
+  });
   // The values that the sample missed lie where its rarest values do.
   const unseenPerRare = (distinct - counts.distinct) / Math.max(1, counts.inOnePage);
-  const weightOf = (key: string): number => (values.pagesOf(key) === 1 ? 1 + unseenPerRare : 1);
-  return { distinct, nullShare, frequent, ...equiDepthBounds(rest, weightOf) };
+  const weightOf = ({ pages }: SampledValue): number => (pages === 1 ? 1 + unseenPerRare : 1);
+  return { distinct, nullShare, frequent, ...(yield* equiDepthBounds(rest, weightOf)) };
 }
 
-function mostFrequent(
-  values: readonly (readonly [string, number])[],
-  { values: counter, rows, nulls, fraction }: ColumnSample,
+function* mostFrequent(
+  values: readonly SampledValue[],
+  { rows, nulls, fraction }: ColumnSample,
   distinct: number,
-): ReadonlySet<string> {
+): Steps<ReadonlySet<SampledValue>> {
   const average = (rows - nulls) / Math.max(1, distinct);
   const least = Math.max(average * FREQUENT_VALUE_RATIO, fraction >= 1 ? 2 : FREQUENT_VALUE_MIN_ROWS);
-  const candidates = values
-    .filter(([key, count]) => count >= least && (fraction >= 1 || counter.pagesOf(key) >= FREQUENT_VALUE_MIN_PAGES))
-    .sort(([, left], [, right]) => right - left);
-  return new Set(candidates.slice(0, MAX_FREQUENT_VALUES).map(([key]) => key));
+  const candidates: SampledValue[] = [];
+  yield* forEachInSteps(values, (value) => {
+    if (value.rows >= least && (fraction >= 1 || value.pages >= FREQUENT_VALUE_MIN_PAGES)) candidates.push(value);
+  });
+  return new Set(candidates.sort((left, right) => right.rows - left.rows).slice(0, MAX_FREQUENT_VALUES));
 }
 
 /**
  * Computes the bounds of equi-depth buckets. A value that fills several buckets appears as several bounds. `weightOf`
  * returns the number of the table's values that a sampled one stands for.
  */
-function equiDepthBounds(
-  values: readonly (readonly [string, number])[],
-  weightOf: (key: string) => number,
-): Pick<Distribution, 'bounds' | 'spread'> {
+function* equiDepthBounds(
+  values: readonly SampledValue[],
+  weightOf: (value: SampledValue) => number,
+): Steps<Pick<Distribution, 'bounds' | 'spread'>> {
   const [first] = values;
   if (first === undefined) return { bounds: [], spread: [] };
   let total = 0;
-  for (const [, count] of values) total += count;
+  let totalWeight = 0;
+  yield* forEachInSteps(values, (value) => {
+    total += value.rows;
+    totalWeight += weightOf(value);
+  });
   const wanted = Math.min(HISTOGRAM_BUCKETS, total - 1);
-  const bounds = [first[0]];
+  const bounds = [first.key];
   const spread: number[] = [];
   let passed = 0;
   let weight = 0;
-  const totalWeight = values.reduce((sum, [key]) => sum + weightOf(key), 0);
-  for (const [key, count] of values) {
-    weight += weightOf(key);
-    passed += count;
+  yield* forEachInSteps(values, (value) => {
+    weight += weightOf(value);
+    passed += value.rows;
     while (bounds.length <= wanted && passed >= 1 + ((total - 1) * bounds.length) / wanted) {
-      bounds.push(key);
+      bounds.push(value.key);
       spread.push(weight / totalWeight);
       weight = 0;
     }
-  }
+  });
   return { bounds, spread };
 }
