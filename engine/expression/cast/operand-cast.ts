@@ -315,6 +315,7 @@ export const operandCastFunctions: readonly FunctionDefinition[] = [
     return (context, value) => {
       const text = print(value);
       const parsed = parseSessionTime(context, text);
+      if (parsed?.truncated !== false) reportTruncated(context, 'time', text);
       if (parsed !== undefined) return parsed.value;
       if (type.collation.compare(text, '-') <= 0) return -ABOVE_MAX_TIME_MICROS;
       return type.collation.compare(text, '0') < 0 ? -0.5 : ABOVE_MAX_TIME_MICROS;

@@ -42,6 +42,14 @@ describe('bound parameters', () => {
     assert.deepEqual(await rows('SELECT id + 0.0 + -? FROM task WHERE id = 1', values), [['-18446744073709551614.0']]);
   });
 
+  it('a string that is no time fails a strict DELETE by a TIME column', async () => {
+    await connection.query('CREATE TABLE shift (start TIME)');
+    await connection.query("INSERT INTO shift VALUES ('10:00')");
+    await assert.rejects(rows('DELETE FROM shift WHERE start > ?', ['2020-02-29']), { errno: 1292 });
+    await assert.rejects(connection.query("DELETE FROM shift WHERE start < 'noon'"), { errno: 1292 });
+    assert.deepEqual(await rows('SELECT start FROM shift'), [['10:00:00']]);
+  });
+
   it('a date that is stored as text has a fraction only if its value has one', async () => {
     for (const text of ['2024-03-01 10:00:00', '2024-03-01 10:00:00.250000']) {
       await rows('UPDATE task SET note = ? WHERE id = 1', [new Date(`${text}Z`)]);
