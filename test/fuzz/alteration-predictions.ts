@@ -3,7 +3,7 @@
  * and then inserts the old rows into it.
  */
 
-import { type Answer, decoded, type Server } from './answers.ts';
+import { type Answer, decoded, type Row, type Server } from './answers.ts';
 import { type Answers, declaredType, type Prediction } from './evidence.ts';
 import { asUtf16Member } from './excuses/conversions.ts';
 
@@ -25,18 +25,23 @@ export function readInUtc(server: Server, name: string): Promise<Answer> {
 }
 
 /**
- * Judges rows in UTC whose local times are equal. Shoal keeps an instant that the row had `before`, and reads any other
- * local time as its first occurrence. When MySQL copies a table, it may move an instant within a repeated hour.
+ * Judges rows in UTC whose local times are equal. Shoal keeps an instant that the row had `before` or that the statement
+ * names, and reads any other local time as its first occurrence. MySQL may move an instant within a repeated hour.
  */
-export function hasPredictedInstants(before: Answer, { ours, theirs }: Answers): boolean {
-  return ours.rows.every((row, i) =>
-    row.every((own, column) => {
-      const [old = [], other = null] = [before.rows[i], theirs.rows[i]?.[column]];
-      return (
-        own === other || old.includes(own) || (own !== null && other !== null && own < other && !old.includes(other))
-      );
-    }),
-  );
+export function hasPredictedInstants(sql: string, before: Answer, { ours, theirs }: Answers): boolean {
+  const instantOf = (text: string | null): number => Date.parse(`${text?.replace(' ', 'T')}Z`);
+  const literals = sql.match(/\d{4}-\d\d-\d\d [\d:.]+[+-]\d\d:\d\d/g) ?? [];
+  const named = literals.map((text) => Date.parse(text.replace(' ', 'T')));
+  const idOf = (answer: Answer, row: Row): unknown => row[columnNamesOf(answer).indexOf('id')];
+  return ours.rows.every((row, i) => {
+    const old = before.rows.find((one) => idOf(before, one) === idOf(ours, row)) ?? [];
+    const known = [...named, ...old.map(instantOf)].filter(Number.isFinite);
+    return row.every((text, column) => {
+      const their = theirs.rows[i]?.[column] ?? null;
+      const [own, other] = [instantOf(text), instantOf(their)];
+      return text === their || known.includes(own) || (own < other && !known.includes(other));
+    });
+  });
 }
 
 export function definitionIn({ rows }: Answer): string {

@@ -192,13 +192,21 @@ export class Differ {
       this.#count(this.#findingOf(sql, inquiry, [definitionIn(before.theirs).replace(/\s+/g, ' ')]), answers);
       before = answers;
       if (JSON.stringify(answers.ours.rows) !== JSON.stringify(answers.theirs.rows)) return;
-      // Equal local times may be different instants.
-      const instants = await this.#onBoth((server) => readInUtc(server, name));
-      const [difference] = differences(instants.ours, { ...instants.ours, rows: instants.theirs.rows }, true);
-      if (difference === undefined) continue;
-      const excuse = hasPredictedInstants(instantsBefore, instants) ? 'repeated-hour' : undefined;
-      return this.#count(this.#finding(`${sql}, read in UTC`, { difference, excuse }), instants);
+      const moved = await this.#differingInstants(name);
+      if (moved !== undefined) return this.#countInstants(sql, instantsBefore, moved);
     }
+  }
+
+  /** Equal local times may be different instants. Returns the rows in UTC if they differ. */
+  async #differingInstants(table: string): Promise<Answers | undefined> {
+    const instants = await this.#onBoth((server) => readInUtc(server, table));
+    return JSON.stringify(instants.ours.rows) === JSON.stringify(instants.theirs.rows) ? undefined : instants;
+  }
+
+  #countInstants(sql: string, before: Answer, instants: Answers): void {
+    const [difference] = differences(instants.ours, { ...instants.ours, rows: instants.theirs.rows }, true);
+    const excuse = hasPredictedInstants(sql, before, instants) ? 'repeated-hour' : undefined;
+    this.#count(difference && this.#finding(`${sql}, read in UTC`, { difference, excuse }), instants);
   }
 
   /** A change is only kept if the servers agree on it, so that it can be repeated and one difference does not lead to others. */
@@ -207,7 +215,10 @@ export class Differ {
     const sql = print(statement.sql);
     const answers = await this.#onBoth((server) => perform(server, sql, changed));
     const agree = allDifferences(answers, isOrdered).length === 0;
-    if (changed !== undefined) await this.#onBoth((server) => server.run(agree ? 'COMMIT' : 'ROLLBACK'));
+    const moved = agree && changed !== undefined ? await this.#differingInstants(changed) : undefined;
+    if (changed !== undefined) await this.#onBoth((server) => server.run(agree && !moved ? 'COMMIT' : 'ROLLBACK'));
+    if (moved !== undefined && changed !== undefined)
+      return this.#countInstants(sql, await readInUtc(this.#servers.ours, changed), moved);
     if (agree) return this.#count(undefined, answers);
     const inquiry = await this.#judge(statement, answers);
     const failed = unexcusedIn(inquiry);

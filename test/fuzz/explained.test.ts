@@ -96,7 +96,7 @@ describe('the excuses for known differences from MySQL', () => {
     assert.deepEqual(new Set(EXAMPLES.map(({ kind }) => kind)), new Set(EXCUSES.map(({ kind }) => kind)));
   });
 
-  it('accept another instant after ALTER TABLE only if Shoal has kept the old one, or chosen the first', () => {
+  it('accept another instant after a change only if Shoal has kept the old one, or chosen the first', () => {
     const at = (time: string): Answer => ({
       columns: [],
       types: [],
@@ -104,10 +104,11 @@ describe('the excuses for known differences from MySQL', () => {
       rows: [['1', `2025-10-26 ${time}`]],
     });
     const [first, second, local] = [at('00:30:00'), at('01:30:00'), at('02:30:00')];
-    assert.equal(hasPredictedInstants(second, { ours: second, theirs: first }), true);
-    assert.equal(hasPredictedInstants(second, { ours: first, theirs: second }), false);
-    assert.equal(hasPredictedInstants(local, { ours: first, theirs: second }), true);
-    assert.equal(hasPredictedInstants(local, { ours: second, theirs: first }), false);
+    assert.equal(hasPredictedInstants('', second, { ours: second, theirs: first }), true);
+    assert.equal(hasPredictedInstants('', second, { ours: first, theirs: second }), false);
+    assert.equal(hasPredictedInstants('', local, { ours: first, theirs: second }), true);
+    assert.equal(hasPredictedInstants('', local, { ours: second, theirs: first }), false);
+    assert.equal(hasPredictedInstants("'2025-10-26 02:30:00+01:00'", local, { ours: second, theirs: first }), true);
   });
 
   it('are exactly those that differences.md lists', () => {

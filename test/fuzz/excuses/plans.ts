@@ -25,7 +25,11 @@ export const DATA_ERRORS: ReadonlySet<number> = new Set([
 /** Returns true if a part of the condition may reject a row, or all rows, before the rest is evaluated. */
 function mayBeDecidedEarly(condition: Subexpression): boolean {
   const hasNullConstant = withDescendants(condition).some((one) => one.isConstant && hasNull(one));
-  return / AND |SELECT |^\(.*\) (=|IN) \(/.test(condition.sql) || condition.source === '' || hasNullConstant;
+  const hasConstantAlternative = withDescendants(condition).some(
+    ({ shape, operands }) => shape.includes(' OR ') && operands.some((one) => one.isConstant),
+  );
+  const isConstant = condition.source === '' || hasNullConstant || hasConstantAlternative;
+  return isConstant || / AND |SELECT |^\(.*\) (=|IN) \(/.test(condition.sql);
 }
 
 /** Returns the statement with NULL for the innermost subexpressions that raise MySQL's error on both servers. */
