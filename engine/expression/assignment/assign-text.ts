@@ -42,19 +42,28 @@ export function assignText(from: FieldType, to: FieldType): Assignment {
   if (from.class === 'real' && bytesAllowed === undefined) return realToText(to);
   const text = from.class === 'bytes' || isBitString(from) ? undefined : valueFormatterOf(from);
   const binary = valueFormatterOf(from);
-  const fit = (value: string, site: AssignmentSite): string =>
-    bytesAllowed === undefined ? fitCharacters(value, to, site) : fitBytes(value, to, bytesAllowed, site);
   const leavesCharset = from.charset.hasOwnCodes && from.charset !== to.charset;
   return (value, site) => {
     const given = text === undefined ? decodeInColumnCharset(binary(value), to, site) : text(value);
-    return fit(fitToCharset(leavesCharset ? replaceUnmappedCodes(given, from.charset) : given, from, to, site), site);
+    const whole = leavesCharset ? replaceUnmappedCodes(given, from.charset) : given;
+    const { replaced, firstMissing } = fitToCharset(whole, to);
+    const kept = bytesAllowed === undefined ? firstCharacters(replaced, to) : firstBytes(replaced, to, bytesAllowed);
+    // Only the first problem of a string is reported.
+    if (firstMissing < kept.length) reportMissingCharacter(whole.slice(firstMissing), from, site);
+    else if (kept.length < replaced.length) reportTruncation(replaced.slice(kept.length), to, site);
+    return to.name === 'char' ? trimEndSpaces(kept) : kept;
   };
 }
 
 /** A double is printed with fewer digits until it fits the column. */
 function realToText(to: FieldType): Assignment {
-  return (value, site) =>
-    doubleTextInWidth(value as number, to.length) ?? fitCharacters(doubleCastText(value as number), to, site);
+  return (value, site) => {
+    const fitting = doubleTextInWidth(value as number, to.length);
+    if (fitting !== undefined) return fitting;
+    const text = doubleCastText(value as number);
+    if (text.length > to.length) reportTooLong(site);
+    return text.slice(0, to.length);
+  };
 }
 
 /** Decodes a binary string in the character set of the column. */
@@ -81,20 +90,22 @@ export function withBinaryInput(from: FieldType, to: FieldType, ofText: Assignme
   };
 }
 
-/** Characters that the column's character set lacks raise an error in strict mode, and otherwise become '?'. */
-function fitToCharset(text: string, from: FieldType, to: FieldType, site: AssignmentSite): string {
-  if (to.charset.name === 'utf8mb4' || to.charset.canEncode(text)) return text;
+/** Replaces the characters that the column's character set lacks with '?'. `firstMissing` is the offset of the first. */
+function fitToCharset(
+  text: string,
+  { charset }: FieldType,
+): { readonly replaced: string; readonly firstMissing: number } {
+  let firstMissing = text.length;
+  if (charset.name === 'utf8mb4' || charset.canEncode(text)) return { replaced: text, firstMissing };
   const result = new TextBuilder();
-  let isReported = false;
   let at = 0;
   for (const character of text) {
-    const fits = to.charset.canEncode(character);
-    if (!fits && !isReported) reportMissingCharacter(text.slice(at), from, site);
-    isReported ||= !fits;
+    const fits = charset.canEncode(character);
+    if (!fits) firstMissing = Math.min(firstMissing, at);
     result.add(fits ? character : '?');
     at += character.length;
   }
-  return result.toString();
+  return { replaced: result.toString(), firstMissing };
 }
 
 /** The message shows the bytes of `rest` in the character set of the source. */
@@ -108,35 +119,27 @@ function reportBadString(bytes: Uint8Array, site: AssignmentSite, isWide = false
   throwOrWarn(site, sqlErrors.truncatedWrongValueForField('string', shown, site.column.name, site.row));
 }
 
-function fitCharacters(value: string, to: FieldType, site: AssignmentSite): string {
-  const fitted =
-    value.length <= to.length || characterCount(value) <= to.length
-      ? value
-      : truncateAndReport(value, takeCodePoints(value, to.length), to, site);
-  return to.name === 'char' ? trimEndSpaces(fitted) : fitted;
+function firstCharacters(value: string, { length }: FieldType): string {
+  return value.length <= length || characterCount(value) <= length ? value : takeCodePoints(value, length);
 }
 
-function fitBytes(value: string, to: FieldType, limit: number, site: AssignmentSite): string {
+function firstBytes(value: string, to: FieldType, limit: number): string {
   if (value.length * to.charset.maxBytes <= limit || to.charset.encode(value).length <= limit) return value;
   let kept = to.charset.decode(to.charset.encode(value).subarray(0, limit));
   for (let end = limit - 1; kept === undefined && end > limit - 4; end--) {
     kept = to.charset.decode(to.charset.encode(value).subarray(0, end));
   }
-  return truncateAndReport(value, kept ?? '', to, site);
+  return kept ?? '';
 }
 
 /**
  * Reports a truncation. Losing only white space gives a note, or nothing for CHAR. Anything else is an error in strict mode
  * and warning 1265 otherwise.
  */
-function truncateAndReport(value: string, kept: string, to: FieldType, site: AssignmentSite): string {
+function reportTruncation(lost: string, to: FieldType, site: AssignmentSite): void {
   const spaces = codeUnitBytes(to.charset) === 1 ? /^[ \t-\r]*$/ : /^ *$/;
-  if (spaces.test(value.slice(kept.length))) {
-    if (to.name !== 'char') noteTruncation(site);
-    return kept;
-  }
-  reportTooLong(site);
-  return kept;
+  if (!spaces.test(lost)) reportTooLong(site);
+  else if (to.name !== 'char') noteTruncation(site);
 }
 
 function reportTooLong(site: AssignmentSite): void {
