@@ -16,7 +16,10 @@ export const LITERAL_USE = {
   operand: 2,
   /** Like `operand`, but the slot may also be the padding of an IN list. */
   listItem: 3,
-  /** Only whether it is a float. It is stored in a column, by a conversion that is chosen for each value. */
+  /**
+   * It is stored in a column, by a conversion that is chosen for each value, so it only matters whether it is a float. A
+   * placeholder with this use may be NULL, and a string or a decimal of any length.
+   */
   assigned: 4,
 } as const;
 

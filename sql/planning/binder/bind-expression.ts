@@ -198,8 +198,7 @@ export class ExpressionBinder implements EnclosingClause {
    * first.
    */
   bindValue(node: ast.Expression): Expression {
-    const isBare = node.kind === 'string' || node.kind === 'parameter';
-    return bindAssignedLiteral(node, this.context) ?? (isBare ? this.#bindNode(node) : this.bind(node));
+    return bindAssignedLiteral(node, this.context) ?? (node.kind === 'string' ? this.#bindNode(node) : this.bind(node));
   }
 
   #bindNode(node: ast.Expression): Expression {

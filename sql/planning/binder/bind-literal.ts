@@ -48,24 +48,7 @@ type SlotLiteral = Extract<ast.Literal, { readonly slot: number }>;
 
 /** `negative` folds a preceding unary minus into the literal. */
 export function bindLiteral(node: LiteralNode, context: BindContext, mode: LiteralMode, negative = false): Expression {
-  if (node.kind === 'parameter') {
-    context.useLiteral(node.index, LITERAL_USE.operand);
-    context.hasPlaceholders = true;
-    const given = context.environment.parameterTypes[node.index];
-    if (node.isVariable === true && given !== undefined) {
-      const coercibility = isTextual(given.class) ? 2 : undefined;
-      return {
-        kind: 'parameter',
-        index: node.index,
-        type: asNullable(given),
-        origin: 'marker',
-        isVariable: true,
-        coercibility,
-      };
-    }
-    const type = placeholderType(given, context);
-    return { kind: 'parameter', index: node.index, type: asNullable(type), origin: 'marker' };
-  }
+  if (node.kind === 'parameter') return bindPlaceholder(node, context, LITERAL_USE.operand);
   if ('slot' in node && node.slot >= 0) {
     const use = useOf(node, context, mode, negative);
     context.useLiteral(node.slot, use);
@@ -88,6 +71,25 @@ function inSessionZone(value: string, type: FieldType, context: BindContext): Ex
   return resolveCast(textConstant(value, context.environment.collationConnection), type);
 }
 
+function bindPlaceholder(node: ast.ParameterMarker, context: BindContext, use: LiteralUse): Expression {
+  context.useLiteral(node.index, use);
+  context.hasPlaceholders = true;
+  const given = context.environment.parameterTypes[node.index];
+  if (node.isVariable === true && given !== undefined) {
+    const coercibility = isTextual(given.class) ? 2 : undefined;
+    return {
+      kind: 'parameter',
+      index: node.index,
+      type: asNullable(given),
+      origin: 'marker',
+      isVariable: true,
+      coercibility,
+    };
+  }
+  const type = placeholderType(given, context);
+  return { kind: 'parameter', index: node.index, type: asNullable(type), origin: 'marker' };
+}
+
 function useOf(node: SlotLiteral, context: BindContext, mode: LiteralMode, negative: boolean): LiteralUse {
   const isPinned = context.literalUses[node.slot] === LITERAL_USE.constant;
   if (mode === 'constant' || isPinned || !isParameterisable(node)) return LITERAL_USE.constant;
@@ -98,8 +100,9 @@ function useOf(node: SlotLiteral, context: BindContext, mode: LiteralMode, negat
   return negative && node.kind === 'integer' && node.value > MAX_SIGNED ? LITERAL_USE.constant : LITERAL_USE.operand;
 }
 
-/** Binds a literal that is stored in a column as it is. Returns undefined unless any literal may take its place. */
+/** Binds a placeholder, or a literal that any other may replace, that is stored in a column as it is. */
 export function bindAssignedLiteral(node: ast.Expression, context: BindContext): Expression | undefined {
+  if (node.kind === 'parameter') return bindPlaceholder(node, context, LITERAL_USE.assigned);
   if (!('slot' in node) || node.slot < 0 || node.kind === 'float') return undefined;
   if (node.kind !== 'null' && node.kind !== 'boolean' && !isParameterisable(node)) return undefined;
   context.useLiteral(node.slot, LITERAL_USE.assigned);

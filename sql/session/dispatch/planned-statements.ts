@@ -20,7 +20,7 @@ import { hasInto, selectInto } from '../commands/select-into.ts';
 import { variableHintsOf, withHintedVariables } from '../commands/variable-hints.ts';
 import { commandCounterOf } from '../monitoring/command-counters.ts';
 import type { PlanRequest } from '../plan-cache/plan-settings.ts';
-import { findCachedPlan, type MissReason, withPlan } from '../plan-cache/prepared-plans.ts';
+import { findCachedPlan, type MissReason, typesToPlanWith, withPlan } from '../plan-cache/prepared-plans.ts';
 import type { PreparedStatement } from '../plan-cache/prepared-statements.ts';
 import { literalValues } from '../plan-cache/statement-literals.ts';
 import { CapturingWriter } from '../state/capture.ts';
@@ -228,7 +228,7 @@ export class PlannedStatements {
       counts.hits.prepared++;
       return this.#runStatementPlan(known, values, statement, answer, prepared.isStrict);
     }
-    const types = parameters.map(({ type }) => type);
+    const types = typesToPlanWith(parameters, prepared.plan);
     const stringParameters = new StringParameters(values);
     const request = { ...plans.request(types, settings), parameterValues: values, stringParameters };
     const run = (ready: ExecutablePlan): ValueOrPromise<void> => {

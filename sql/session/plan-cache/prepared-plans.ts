@@ -6,6 +6,7 @@
 import type { Datum, FieldType } from '../../../engine/index.ts';
 import type { BoundParameter } from '../../protocol/mysql/session-port.ts';
 import type { SchemaSource } from '../../schema/catalog/versions/plan-schema.ts';
+import { LITERAL_USE } from '../../statement/literal-slots.ts';
 import type { ExecutablePlan } from '../../statement/statement-context.ts';
 import type { StringParameters } from '../../statement/string-parameters.ts';
 import { MAX_PLANS_PER_STATEMENT, MAX_VALUE_SPECIFIC_PLANS } from './limits.ts';
@@ -49,7 +50,7 @@ export function findCachedPlan(
   let count = 0;
   for (let known = newest; known !== undefined; known = known.older) {
     if (known.settings !== settings) continue;
-    if (!hasTypes(parameters, known.types) || !known.stringParameters.holdFor(values)) continue;
+    if (!hasTypes(parameters, known) || !known.stringParameters.holdFor(values)) continue;
     const { plan } = known;
     if (plan.dependencies?.areCurrent(planner) !== true) reason = 'schema';
     else if (plan.fits === undefined || plan.fits(values)) return plan;
@@ -63,12 +64,29 @@ export function findCachedPlan(
   return forOtherValues !== undefined && count >= MAX_VALUE_SPECIFIC_PLANS ? forOtherValues : reason;
 }
 
-function hasTypes(parameters: readonly BoundParameter[], types: readonly FieldType[]): boolean {
+function hasTypes(parameters: readonly BoundParameter[], { types, plan }: CachedPlan): boolean {
   for (let i = 0; i < parameters.length; i++) {
     const { type } = parameters[i] as BoundParameter;
-    if (type !== types[i] && !isSameType(type, types[i])) return false;
+    const planned = types[i];
+    if (type === planned || isSameType(type, planned)) continue;
+    if (plan.literalUses[i] !== LITERAL_USE.assigned || !isAssignedAlike(type, planned)) return false;
   }
   return true;
+}
+
+function isAssignedAlike(type: FieldType, planned: FieldType | undefined): boolean {
+  if (type.class === 'null') return true;
+  const hasLength = type.name === 'varchar' || type.name === 'decimal';
+  return (
+    hasLength && type.name === planned?.name && type.scale === planned.scale && type.collation === planned.collation
+  );
+}
+
+/** Returns the types for a new plan. An assigned NULL keeps its earlier type, so that one plan comes to serve all rows. */
+export function typesToPlanWith(parameters: readonly BoundParameter[], newest: CachedPlan | undefined): FieldType[] {
+  return parameters.map(({ type }, i) =>
+    type.class === 'null' && newest?.plan.literalUses[i] === LITERAL_USE.assigned ? (newest.types[i] ?? type) : type,
+  );
 }
 
 /** Most types are interned. Those of decimals and user variables are new objects in every execution. */

@@ -57,6 +57,24 @@ for (const [name, mostPlans, draw] of [
   });
 }
 
+test('a prepared statement comes to have one plan, wherever it assigns NULL', async () => {
+  await sql.query("PREPARE saving FROM 'UPDATE t SET name = ?, email = ?, price = ?, day = ?, doc = ? WHERE id = 2'");
+  let plans = 0;
+  for (let i = 0; i < 100; i++) {
+    const values = [text(), text(), price(), "'2026-01-02'", "'[1]'"].map((value) => choices.of([value, 'NULL']));
+    await sql.query(`SET ${values.map((value, at) => `@v${at} = ${value}`).join()}`);
+    const planned = misses();
+    await sql.query('EXECUTE saving USING @v0, @v1, @v2, @v3, @v4');
+    plans += misses() - planned;
+    const { rows } = await sql.query('SELECT name, email, price, day, doc FROM t WHERE id = 2');
+    assert.deepEqual(
+      rows[0],
+      values.map((value) => (value === 'NULL' ? null : value.replaceAll("'", ''))),
+    );
+  }
+  assert.ok(plans <= 6, `${plans} plans`);
+});
+
 test('literals that decide a result type or a name get plans of their own', async () => {
   for (let round = 0; round < 4; round++)
     for (let digits = 0; digits < 30; digits++) {
