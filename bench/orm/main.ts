@@ -98,7 +98,7 @@ export async function runOrm(
   };
   const [sqlPort = 0] = flags.cores === undefined ? [] : await freePorts(PORTS_OF_LOCAL_NODES);
   const options = { sqlPort, extraArguments: flags.cores === undefined ? [] : ['--cores', flags.cores] };
-  await withServers(flags.peer, compare, CACHE_MB_PER_SCALE * (1 + Number(flags.scale)), options);
+  await withServers(flags.peer, compare, CACHE_MB_PER_SCALE * Math.ceil(1 + Number(flags.scale)), options);
   const results = measured.map(({ request: { name }, ownRounds, otherRounds }) => {
     const [shoalMicros, peerMicros] = [median(ownRounds), median(otherRounds)];
     return { name, shoalMicros, peerMicros, ratio: shoalMicros / peerMicros };
