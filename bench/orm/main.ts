@@ -1,12 +1,12 @@
 /**
- * `npm run bench -- orm|unseen [--json] [--scale 1] [--warm-up 60] [--rounds 3] [--round-ms 500] [--only WORD]
+ * `npm run bench -- orm|unseen [--json] [--scale 1] [--warm-up 40] [--rounds 3] [--round-ms 500] [--only WORD]
  *   [--cores N] [--peer URL]`
  *
  * Measures the server's CPU time for the requests of a helpdesk, which four clients send as text. `orm` repeats the
  * same statements with other values. `unseen` sends statements that no cache can have seen, as a test suite does.
  *
- * Both servers first run a mix of all requests, Shoal for `--warm-up` seconds and MySQL, which compiles nothing, for a
- * tenth of that. In each round, they then take turns with each request. The result is the median of the rounds.
+ * Both servers first run a mix of all requests, Shoal for `--warm-up` seconds of its CPU time and MySQL, which compiles
+ * nothing, for a tenth of that. In each round, they then take turns with each request. The result is their median.
  */
 
 import { parseArgs } from 'node:util';
@@ -48,8 +48,12 @@ async function sendForSlice(application: Application, request: Request): Promise
   await Promise.all(application.connections.map(client));
 }
 
+function cpuOf({ target }: Application): number {
+  return defined(cpuMicros(target.pid), `/proc has the CPU time of ${target.name}`);
+}
+
 async function warmUp(application: Application, requests: readonly Request[], seconds: number): Promise<void> {
-  for (const endMs = performance.now() + 1000 * seconds; performance.now() < endMs; )
+  for (const end = cpuOf(application) + 1e6 * seconds; cpuOf(application) < end; )
     for (const request of requests) await sendForSlice(application, request);
   await untilAtRest(application.target.pid);
 }
@@ -57,9 +61,9 @@ async function warmUp(application: Application, requests: readonly Request[], se
 /** Returns the CPU microseconds per request. A round lasts `roundMs` of the server's CPU time, even on a busy machine. */
 async function runRound(application: Application, request: Request, roundMs: number): Promise<number> {
   const { target, turns } = application;
-  const cpuNow = (): number => defined(cpuMicros(target.pid), `/proc has the CPU time of ${target.name}`);
   const cost = await costOf(target, async () => {
-    for (const end = cpuNow() + 1000 * roundMs; cpuNow() < end; ) await sendForSlice(application, request);
+    const end = cpuOf(application) + 1000 * roundMs;
+    while (cpuOf(application) < end) await sendForSlice(application, request);
   });
   return cost.cpuMicros / (application.turns - turns);
 }
@@ -73,7 +77,7 @@ export async function runOrm(
     options: {
       json: { type: 'boolean', default: false },
       scale: { type: 'string', default: '1' },
-      'warm-up': { type: 'string', default: '60' },
+      'warm-up': { type: 'string', default: '40' },
       rounds: { type: 'string', default: '3' },
       'round-ms': { type: 'string', default: '500' },
       only: { type: 'string', default: '' },
