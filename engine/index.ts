@@ -165,7 +165,13 @@ export { NO_ROW } from './expression/compiled-node.ts';
 export { hasComputedScale, roundedToDeclaredScale } from './expression/computed-scale.ts';
 export { type CompiledConjunction, compileConjunction } from './expression/conjunction.ts';
 export type { CollationDerivation, ResolveOptions, StringChecks } from './expression/definition.ts';
-export { countWarnings, deriveEvaluation, withIgnore, withStrictMode } from './expression/derived-evaluation.ts';
+export {
+  countWarnings,
+  deriveEvaluation,
+  withIgnore,
+  withoutWarnings,
+  withStrictMode,
+} from './expression/derived-evaluation.ts';
 export { divisionByZero, reportDataError, tooLongForPacket } from './expression/diagnostics.ts';
 export type {
   EvaluationContext,

@@ -154,6 +154,10 @@ export function deriveEvaluation(base: EvaluationContext, changes: ContextOverri
   return new OverridingEvaluationContext(base, changes);
 }
 
+export function withoutWarnings(evaluation: EvaluationContext): EvaluationContext {
+  return deriveEvaluation(evaluation, { defer: () => undefined });
+}
+
 /** Returns a context for IGNORE, in which data errors become warnings. */
 export function withIgnore(evaluation: EvaluationContext): EvaluationContext {
   return deriveEvaluation(evaluation, { ignoreErrors: true });

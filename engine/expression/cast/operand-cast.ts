@@ -15,6 +15,7 @@ import { Decimal } from '../../types/decimal.ts';
 import type { FieldType } from '../../types/field-type.ts';
 import type { Json, JsonTemporal } from '../../types/json.ts';
 import { parseTime, timeFromNumber } from '../../types/time-value.ts';
+import { coercibilityOf } from '../collation-aggregation.ts';
 import { nodeFromRowFunction } from '../compiled-node.ts';
 import type { FunctionDefinition } from '../definition.ts';
 import { reportDataError, reportTruncated } from '../diagnostics.ts';
@@ -58,6 +59,16 @@ function isOutOfRange(expression: Expression, { unsigned }: FieldType): boolean 
   if (digits === undefined) return false;
   const value = BigInt(digits);
   return (unsigned ? BigInt.asUintN(64, value) : BigInt.asIntN(64, value)) !== value;
+}
+
+/** Adds a warning to a literal that is compared with a TIME column as a string, because it is no time. */
+export function reportingInvalidTime(operand: Expression): Expression {
+  const { value } = operand.kind === 'constant' ? operand : { value: null };
+  if (typeof value !== 'string' || value === '' || parseTime(value)?.truncated === false) return operand;
+  return {
+    ...conversionNode('invalid time', operand, operand.type),
+    coercibility: coercibilityOf(operand),
+  } as Expression;
 }
 
 /** Converts a string that is compared with a BIGINT or DECIMAL, keeping all of its digits. */
@@ -308,6 +319,10 @@ export const operandCastFunctions: readonly FunctionDefinition[] = [
       throw sqlErrors.wrongValue(name.toUpperCase(), text);
     }),
   ),
+  defineStringCast('invalid time', (context, text) => {
+    reportTruncated(context, 'time', text);
+    return text;
+  }),
   // An invalid time compares as a string would, so letters sort after digits.
   castDefinition('fixed time', (call): Converter => {
     const { type } = call.args[0]!;

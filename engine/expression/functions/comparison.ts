@@ -32,6 +32,7 @@ import {
   isBigintBesideDouble,
   isPlaceholder,
   isRuntimeConstant,
+  reportingInvalidTime,
   yearAsDate,
 } from '../cast/operand-cast.ts';
 import { unifyTimestampOperands } from '../cast/timestamp-comparison.ts';
@@ -114,6 +115,10 @@ function isSubquery(expression: Expression): boolean {
 /** The result of MIN or MAX over a YEAR column does not count, because it is a plain number. */
 function isYearColumn(expression: Expression): boolean {
   return expression.kind === 'column' && expression.type.name === 'year' && expression.type.zerofill;
+}
+
+function isTimeColumn({ kind, type }: Expression): boolean {
+  return kind === 'column' && type.class === 'time';
 }
 
 function temporalComparisonType(left: Expression, right: Expression, required?: DateRules): ComparisonType | undefined {
@@ -241,7 +246,8 @@ function castOperandsTo(
   if (args.some(isVector)) return args.map(castToVector);
   if (meeting === 'text') {
     const { collation } = aggregateCollations(args, operation, options, true);
-    return args.map((arg) => convertToCollation(castComparedText(arg, collation, options), collation));
+    const texts = args.some(isTimeColumn) ? args.map(reportingInvalidTime) : args;
+    return texts.map((arg) => convertToCollation(castComparedText(arg, collation, options), collation));
   }
   const date = args.find((arg) => arg.type.class === 'datetime')?.type;
   const encounter: ComparisonContext = { meeting, strict, date };

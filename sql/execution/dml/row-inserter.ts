@@ -19,6 +19,7 @@ import {
   reportDataError,
   SqlError,
   sqlErrors,
+  withoutWarnings,
   yieldOrInterrupt,
 } from '../../../engine/index.ts';
 import {
@@ -52,7 +53,7 @@ import {
 import type { NewRow, UniqueKeyConflict } from '../../schema/table/table-writer.ts';
 import { viewCheck } from '../../schema/table/view-check.ts';
 import type { WriteSession } from '../../schema/table/write-session.ts';
-import { evaluateUntilFailure, withoutWarnings } from '../executor/prediction.ts';
+import { evaluateUntilFailure } from '../executor/prediction.ts';
 import {
   type AssignedValue,
   assignedColumn,

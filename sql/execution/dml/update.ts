@@ -13,6 +13,7 @@ import {
   mayTakeLong,
   SqlError,
   withIgnore,
+  withoutWarnings,
 } from '../../../engine/index.ts';
 import type { BoundTarget, BoundUpdate } from '../../planning/binder/bind-write.ts';
 import { rowBinder } from '../../planning/binder/table-expression.ts';
@@ -35,7 +36,7 @@ import {
 } from '../executor/execution-context.ts';
 import { compileInitPlans, type WriteContextFactory, writeOpener } from '../executor/initial-subqueries.ts';
 import { planUsageOf } from '../executor/plan-usage.ts';
-import { evaluateUntilFailure, withoutWarnings } from '../executor/prediction.ts';
+import { evaluateUntilFailure } from '../executor/prediction.ts';
 import { RowSubqueries, type RowSubqueryEvaluator } from '../executor/row-subqueries.ts';
 import { readsWholeTable } from '../executor/select-plan.ts';
 import { type AssignedValue, assignedColumn, assignedValue, assignInOrder, isLargeJsonText } from './assigned-value.ts';

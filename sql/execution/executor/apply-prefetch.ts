@@ -5,7 +5,13 @@
  */
 
 import type { Key, KeyRange } from '../../../base/index.ts';
-import { type ApplyOptions, type Batch, type EvaluationContext, isClusteredKey } from '../../../engine/index.ts';
+import {
+  type ApplyOptions,
+  type Batch,
+  type EvaluationContext,
+  isClusteredKey,
+  withoutWarnings,
+} from '../../../engine/index.ts';
 import { BatchTooLargeError, MAX_BATCH_BYTES, type Prefetcher } from '../../../tikv-lite/index.ts';
 import { isUniqueKeyLookup } from '../../planning/optimizer/access-path.ts';
 import {
@@ -22,7 +28,7 @@ import { tableCodec } from '../../schema/table/table-codec.ts';
 import type { ExecutionContext } from './execution-context.ts';
 import { compileKey } from './key-function.ts';
 import { compileRanges, type KeyRangeBuilder } from './key-ranges.ts';
-import { evaluateUntilFailure, withoutWarnings } from './prediction.ts';
+import { evaluateUntilFailure } from './prediction.ts';
 import { effectiveRowLock, ScanLocker, takesKeyLocks } from './scan-locker.ts';
 
 /** The number of pairs that are fetched from each range, unless the subquery needs fewer. */

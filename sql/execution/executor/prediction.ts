@@ -3,10 +3,6 @@
 import { deriveEvaluation, type EvaluationContext, SqlError } from '../../../engine/index.ts';
 import { RowSkipped } from '../../schema/table/table-rules.ts';
 
-export function withoutWarnings(evaluation: EvaluationContext): EvaluationContext {
-  return deriveEvaluation(evaluation, { defer: () => undefined });
-}
-
 /**
  * Returns the predictions for the rows from `from` to `end`, up to the first row that has none or fails. The statement
  * raises that row's error when it reaches the row.

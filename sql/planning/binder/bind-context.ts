@@ -150,6 +150,8 @@ export class BindContext {
   readonly initialSubqueries: InitialSubquery[] = [];
   /** By slot, for the literals and placeholders that were bound. */
   readonly literalUses: (LiteralUse | undefined)[] = [];
+  /** By slot, the string literals that have become parameters. */
+  readonly stringLiterals: ast.StringLiteral[] = [];
   readonly rowIdType: FieldType = { ...fieldTypes.bigint(), nullable: false };
   /** Warnings that are raised on every execution of the statement. */
   readonly warnings: SqlWarning[] = [];

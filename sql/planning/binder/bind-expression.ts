@@ -32,7 +32,7 @@ import { bindAggregate } from './bind-aggregate.ts';
 import type { BindContext } from './bind-context.ts';
 import { bindSpecialSyntaxFunction } from './bind-functions.ts';
 import { bindIndexedExpression, INDEXABLE_CLAUSES, withMultiValuedIndexColumns } from './bind-indexed-expression.ts';
-import { bindAssignedLiteral, bindLiteral } from './bind-literal.ts';
+import { bindAssignedLiteral, bindLiteral, callWithLiterals } from './bind-literal.ts';
 import { bindComparison, bindInList } from './bind-rows.ts';
 import { bindExists, bindQuantified, bindScalarSubquery } from './bind-subquery.ts';
 import { bindWindowCall } from './bind-window.ts';
@@ -173,7 +173,7 @@ export class ExpressionBinder implements EnclosingClause {
   call(name: string, args: readonly Expression[]): Expression {
     return this.context.hasPlaceholders
       ? callWithPlaceholders(this.context, name, args)
-      : this.context.call(name, args);
+      : callWithLiterals(this.context, name, args);
   }
 
   /** Binds a scalar expression. A row constructor raises error 1241. */

@@ -10,6 +10,7 @@ import {
   type Collation,
   type ConstantExpression,
   canonicalInt,
+  compileExpression,
   Decimal,
   defaultCollation,
   type Expression,
@@ -19,6 +20,7 @@ import {
   findCollation,
   isNumeric,
   isTextual,
+  NO_ROW,
   notNull,
   padToCodeUnits,
   parseDateTime,
@@ -27,6 +29,7 @@ import {
   type SqlError,
   sqlErrors,
   validPrefixBytes,
+  withoutWarnings,
 } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
 import { setNamesBinaryCollation } from '../../statement/literal-collation.ts';
@@ -37,6 +40,7 @@ import {
   operandDigits,
   operandLength,
 } from '../../statement/literal-slots.ts';
+import { argumentsOf } from '../plan/expressions.ts';
 import type { BindContext } from './bind-context.ts';
 import { requireCharset } from './column-type.ts';
 import type { LiteralMode } from './literal-mode.ts';
@@ -54,6 +58,7 @@ export function bindLiteral(node: LiteralNode, context: BindContext, mode: Liter
     context.useLiteral(node.slot, use);
     if (use !== LITERAL_USE.constant) {
       const type = use === LITERAL_USE.typed ? literalConstant(node, context, false).type : operandType(node, context);
+      if (node.kind === 'string') context.stringLiterals[node.slot] = node;
       const parameter: Expression = { kind: 'parameter', index: node.slot, type };
       return negative ? context.call('unary -', [parameter]) : parameter;
     }
@@ -131,6 +136,31 @@ export function withPadding(
   while (literals.isPadding(first + padded.length)) padded.push({ ...last, index: first + padded.length });
   for (let i = 0; i < padded.length; i++) context.allowPadding(first + i);
   return padded;
+}
+
+/** Binds a call whose arguments may be string literals that have become parameters. They must behave as constants do. */
+export function callWithLiterals(context: BindContext, name: string, args: readonly Expression[]): Expression {
+  const { stringLiterals, environment } = context;
+  const literalOf = (arg: Expression | undefined): ast.StringLiteral | undefined =>
+    arg?.kind === 'parameter' ? stringLiterals[arg.index] : undefined;
+  if (!args.some(literalOf)) return context.call(name, args);
+  // A string is compared with a TIME column as a time only if it is one.
+  if (args.some(({ kind, type }) => kind === 'column' && type.class === 'time')) {
+    const constants = args.map((arg) => {
+      const node = literalOf(arg);
+      return node === undefined ? arg : bindLiteral(node, context, 'constant');
+    });
+    return context.call(name, constants);
+  }
+  const call = context.call(name, args);
+  // An invalid date is an error even if no row is compared with it.
+  for (const operand of call.kind === 'call' ? call.args : []) {
+    const node = literalOf(argumentsOf(operand, 'date literal', 'datetime literal', 'timestamp literal')[0]);
+    if (node === undefined) continue;
+    const convert = compileExpression(operand).evaluateRow;
+    environment.checks?.set(`date ${node.slot}`, ({ evaluation }) => void convert(NO_ROW, withoutWarnings(evaluation)));
+  }
+  return call;
 }
 
 function isParameterisable(node: LiteralNode): boolean {

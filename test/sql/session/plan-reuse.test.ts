@@ -86,6 +86,27 @@ test('literals that decide a result type or a name get plans of their own', asyn
     }
 });
 
+test('a literal that is no time is compared with a TIME column as a string, with a warning', async () => {
+  await sql.query('CREATE TABLE shift (start TIME)');
+  await sql.query("INSERT INTO shift VALUES ('10:00')");
+  for (const [literal, rows, warnings] of [
+    ['= "10:00"', 1, 0],
+    ['= "10:00:00.0"', 1, 0],
+    ['= "10:00:00x"', 0, 1],
+    ['> "2020-02-29"', 0, 1],
+    ['> ""', 1, 0],
+  ] as const) {
+    assert.equal((await sql.query(`SELECT * FROM shift WHERE start ${literal}`)).rows.length, rows, literal);
+    assert.equal((await sql.query('SHOW WARNINGS')).rows.length, warnings, literal);
+  }
+});
+
+test('a literal that is no date is an error, even if no row is compared with it', async () => {
+  const query = (day: string) => sql.query(`SELECT id FROM t WHERE id = 1000 AND day > '${day}'`);
+  for (const day of ['2026-01-01', '2026-01-02', '2026-01-03']) await query(day);
+  await assert.rejects(query('soon'), { errno: 1525 });
+});
+
 test('a message quotes the literals of its own execution', async () => {
   for (const factor of [2, 3, 4, 5])
     await assert.rejects(sql.query(`SELECT id FROM t WHERE id < 9223372036854775807 * ${factor}`), {
