@@ -9,7 +9,7 @@ groups:
         labels: { severity: ticket }
         annotations:
           summary: '{{ $labels.instance }} does not respond'
-          remedy: Check its log and restart it. The cluster keeps working as long as PD and every region have a quorum.
+          remedy: Check its log and restart it. A single server is down until then. A cluster keeps working as long as PD and every region have a quorum.
 
       - alert: ShoalNoLeadingDriver
         expr: sum(shoal_pd_leader) == 0

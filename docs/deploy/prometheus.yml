@@ -2,6 +2,9 @@
 global:
   scrape_interval: 15s
 rule_files: [alerts.yml]
+# alerting:
+#   alertmanagers:
+#     - static_configs: [{ targets: ['127.0.0.1:9093'] }]
 scrape_configs:
   - job_name: shoal
     static_configs:
