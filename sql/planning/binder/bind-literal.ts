@@ -144,19 +144,20 @@ export function callWithLiterals(context: BindContext, name: string, args: reado
   const literalOf = (arg: Expression | undefined): ast.StringLiteral | undefined =>
     arg?.kind === 'parameter' ? stringLiterals[arg.index] : undefined;
   if (!args.some(literalOf)) return context.call(name, args);
+  const callWithConstants = (constantOf: (node: ast.StringLiteral) => Expression): Expression =>
+    context.call(
+      name,
+      args.map((arg) => (literalOf(arg) === undefined ? arg : constantOf(literalOf(arg)!))),
+    );
   // A string is compared with a TIME column as a time only if it is one.
-  if (args.some(({ kind, type }) => kind === 'column' && type.class === 'time')) {
-    const constants = args.map((arg) => {
-      const node = literalOf(arg);
-      return node === undefined ? arg : bindLiteral(node, context, 'constant');
-    });
-    return context.call(name, constants);
-  }
+  if (args.some(({ kind, type }) => kind === 'column' && type.class === 'time'))
+    return callWithConstants((node) => bindLiteral(node, context, 'constant'));
   const call = context.call(name, args);
-  // An invalid date is an error even if no row is compared with it.
   for (const operand of call.kind === 'call' ? call.args : []) {
     const node = literalOf(argumentsOf(operand, 'date literal', 'datetime literal', 'timestamp literal')[0]);
     if (node === undefined) continue;
+    // An invalid date is an error even if no row is compared with it: now, and in each later execution.
+    callWithConstants((each) => literalConstant(each, context, false));
     const convert = compileExpression(operand).evaluateRow;
     environment.checks?.set(`date ${node.slot}`, ({ evaluation }) => void convert(NO_ROW, withoutWarnings(evaluation)));
   }

@@ -188,11 +188,6 @@ const RESULTS: readonly Example[] = [
     table: ["c1 SET('x','y'), c2 DATETIME(3)", "'x', '2020-01-02'"],
     collation: LATIN1,
   },
-  {
-    kind: 'skipped-error',
-    sql: "SELECT {1} FROM r1 t1 WHERE {{TRUE} OR {{t1.c1} > {'a'}}}",
-    table: ['c1 DATE', "'2020-01-02'"],
-  },
   { kind: 'year-zero-in-sum', sql: "SELECT {ADDTIME({'0000-03-01 10:00:00'}, {'01:00:00'})}" },
   { kind: 'year-zero-in-sum', sql: "SELECT {SUBTIME({TIMESTAMP'0001-01-01 00:00:00'}, {'01:00:00'})}" },
   { kind: 'exponent-as-time', sql: "INSERT INTO r1 VALUES (2, {'1e3'})", table: ['c1 TIME', "'1:00'"] },
@@ -330,12 +325,6 @@ const MESSAGES: readonly Example[] = [
   },
   { kind: 'overflow-of-sum', sql: 'SELECT {SUM({t1.c1})} FROM r1 t1', table: ['c1 DOUBLE', '1.7e308', '1.7e308'] },
   {
-    kind: 'first-of-two-errors',
-    sql: "SELECT {1} FROM r1 t1 WHERE {{t1.c1} > {'a'}} UNION ALL SELECT {1} FROM r1 t2 WHERE {{CAST({NULL} AS CHAR)} LIKE {t2.c2}}",
-    table: ['c1 TIMESTAMP NULL, c2 TEXT', "'2020-01-02', 'a'"],
-    collation: 'utf8mb4_general_ci',
-  },
-  {
     kind: 'invisible-change',
     sql: 'UPDATE r1 SET c1 = {IFNULL({NULL}, {r1.c1})}, c2 = {NULL} ORDER BY id',
     table: ['c1 JSON NOT NULL, c2 INT', "JSON_KEYS('1'), NULL", "'[]', 1"],
@@ -356,7 +345,6 @@ const MESSAGES: readonly Example[] = [
     sql: 'SELECT {t1.c1} FROM r1 t1 UNION ALL SELECT {t2.c2} FROM r1 t2',
     table: ['c1 TEXT COLLATE utf8mb4_general_ci, c2 TEXT', "'a', 'b'"],
   },
-  { kind: 'skipped-error', sql: "SELECT {t1.id} FROM r1 t1 WHERE {{t1.c1} > {'zebra'}}", table: ['c1 DATETIME'] },
   {
     kind: 'sort-memory',
     sql: 'SELECT {t1.id} FROM r1 t1 ORDER BY ({REPEAT({t1.c2}, {t1.c1})}), t1.id',
