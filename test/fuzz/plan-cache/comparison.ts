@@ -97,7 +97,7 @@ export class CacheComparison {
       if (choices.once(4)) return ormShape(choices.of(tables), choices);
       const change = choices.once(4) ? changes.next() : undefined;
       const { sql, isOrdered } = change === undefined ? queries.next() : { ...change, isOrdered: true };
-      return { draw: variantsOf(print(sql), choices), isOrdered, changed: change?.table.name };
+      return { draw: variantsOf(print(sql), choices), isOrdered, changed: change?.table.name, mayRepeatWarnings: true };
     };
     for (let i = 0; i < SHAPES_PER_ROUND && !isOver(); i++) {
       const shape = nextShape();
@@ -165,11 +165,13 @@ export class CacheComparison {
   }
 
   /** A change is rolled back, after its effect has been read. */
-  async #attempt(session: Connection, sql: string, { changed, isOrdered }: Shape) {
+  async #attempt(session: Connection, sql: string, { changed, isOrdered, mayRepeatWarnings }: Shape) {
     if (changed !== undefined) await session.query('BEGIN');
     const lines = await respond(session, sql, isOrdered);
     const hasFailed = lines[0]?.startsWith('error ') === true;
-    if (!hasFailed) lines.push(...(await respond(session, 'SHOW WARNINGS', false)));
+    const warnings = hasFailed ? [] : await respond(session, 'SHOW WARNINGS', false);
+    if (mayRepeatWarnings) lines[0] = lines[0]?.replace(/Warnings: \d+$/, '') ?? '';
+    lines.push(...(mayRepeatWarnings ? new Set(warnings) : warnings));
     const isFromCache = !hasFailed && (await respond(session, 'SELECT @@last_plan_from_cache'))[1] === '["1"]';
     if (changed !== undefined) {
       lines.push(...(await respond(session, `SELECT * FROM ${changed} ORDER BY id`)));

@@ -48,6 +48,8 @@ export interface Shape {
   readonly draw: () => string;
   readonly isOrdered: boolean;
   readonly changed?: string | undefined;
+  /** A constant warns once for each batch of rows, and the batches of a slow expression depend on the clock. */
+  readonly mayRepeatWarnings?: boolean;
 }
 
 export function ormShape(table: Table, choices: Choices): Shape {
