@@ -115,14 +115,15 @@ export const CONVERSION_EXCUSES: readonly Excuse[] = [
   ),
   rewriting(
     'utf16-bytes',
-    (one, { tables }) => hasUtf16(tables) && one.operands.some(isText),
+    (one, { tables }) => hasUtf16(tables) && (one.operands.some(isText) || one.shape.startsWith('GROUP_CONCAT(')),
     (one) =>
       /^(JSON_|LOCATE\()| AS JSON|MEMBER OF/.test(one.shape) || comparedOf(one).some(is('json'))
         ? wrapOperands(one, is('string'), inUtf8mb4('utf8mb4_general_ci'))
         : wrapOperands(
             one,
-            (operand) => /^(STRCMP|CONCAT_WS)\(/.test(one.shape) && !isText(operand),
-            (text) => `CONCAT(${text})`,
+            (operand) => /^(STRCMP|CONCAT_WS|GROUP_CONCAT)\(/.test(one.shape) && !isText(operand),
+            // In MySQL, the number that FIELD returns has the collation of its arguments.
+            (text, operand) => (operand.shape.startsWith('FIELD(') ? `(${text} + 0)` : `CONCAT(${text})`),
           ),
   ),
   {

@@ -188,6 +188,12 @@ const RESULTS: readonly Example[] = [
     table: ["c1 SET('x','y'), c2 DATETIME(3)", "'x', '2020-01-02'"],
     collation: LATIN1,
   },
+  {
+    kind: 'utf16-bytes',
+    sql: "SELECT {GROUP_CONCAT({FIELD({t1.c1}, {'a'}, {'a'})} ORDER BY 1)} FROM r1 t1",
+    table: ["c1 ENUM('a','b')", "'a'", "'b'", "'a'"],
+    collation: UTF16,
+  },
   { kind: 'year-zero-in-sum', sql: "SELECT {ADDTIME({'0000-03-01 10:00:00'}, {'01:00:00'})}" },
   { kind: 'year-zero-in-sum', sql: "SELECT {SUBTIME({TIMESTAMP'0001-01-01 00:00:00'}, {'01:00:00'})}" },
   { kind: 'exponent-as-time', sql: "INSERT INTO r1 VALUES (2, {'1e3'})", table: ['c1 TIME', "'1:00'"] },
