@@ -352,6 +352,11 @@ const MESSAGES: readonly Example[] = [
     table: ['c1 TEXT COLLATE utf8mb4_general_ci, c2 TEXT', "'a', 'b'"],
   },
   {
+    kind: 'first-of-two-errors',
+    sql: "SELECT {{t1.c2} COLLATE latin1_bin} FROM r1 t1 WHERE {{t1.c1} > {'a'}}",
+    table: ['c1 TIMESTAMP NULL, c2 TEXT', "'2020-01-02', 'a'"],
+  },
+  {
     kind: 'sort-memory',
     sql: 'SELECT {t1.id} FROM r1 t1 ORDER BY ({REPEAT({t1.c2}, {t1.c1})}), t1.id',
     table: ['c1 INT, c2 TEXT', "1, 'a'", "100000, 'abc'"],
