@@ -13,7 +13,7 @@ export function hangingWith(disk: SimulatedDisk, engine: KvEngine): KvEngine {
     };
   const late = (done: Promise<void>): Promise<void> => {
     const responsive = disk.untilResponsive('write');
-    return responsive === undefined ? done : done.finally(() => responsive);
+    return responsive === undefined ? done : Promise.allSettled([done, responsive]).then(() => done);
   };
   return overriding(engine, {
     scan: scanOf(engine),

@@ -104,13 +104,13 @@ test('a subscriber advances although every registration ends before PD has confi
     regionsIn: () => [{ region, range: region.range, storeId: 1 as StoreId }],
     connect: (_, subscriber) => ({
       register: ({ requestId, after }) =>
-        void timers.after(1, () =>
-          subscriber.take([
+        void timers.after(1, () => {
+          void subscriber.take([
             { kind: 'initialized', requestId },
             { kind: 'resolved', requestIds: [requestId], ts: (after + 1n) as Ts },
             { kind: 'failed', requestId, error },
-          ]),
-        ),
+          ]);
+        }),
       deregister: ignore,
       close: ignore,
       requestResolvedTs: ignore,
