@@ -7,7 +7,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { createRequire, isBuiltin } from 'node:module';
 import { join } from 'node:path';
 import { build } from 'rolldown';
-import { buildIdentity } from './bundle.mjs';
+import { buildIdentity, withoutUnusedPackages } from './bundle.mjs';
 import { compactCharsetTables } from './bundle-charset-tables.mjs';
 import { writeCredits } from './credits.mjs';
 
@@ -96,7 +96,7 @@ export async function bundleForBrowsers(directory = program) {
         process: [inBrowserEnv('node-process.ts'), 'process'],
       },
     },
-    plugins: [buildIdentity().plugin, compactCharsetTables, browserEnvironment],
+    plugins: [buildIdentity().plugin, withoutUnusedPackages, compactCharsetTables, browserEnvironment],
     // A module whose exports are unused is dropped with its imports, which removes the server's metrics, log and disk.
     treeshake: { moduleSideEffects: (id) => id.includes('node_modules') || id.startsWith(VIRTUAL) },
     optimization: { inlineConst: { mode: 'all' } },

@@ -66,7 +66,7 @@ const builtinsWithoutRequire = {
  * Leaves out the packages that dependencies load only for options that Shoal never sets: Amazon's certificates for mysql2's
  * `ssl: 'Amazon RDS'`, and the .proto parser for gRPC's channelz and ORCA services.
  */
-const withoutUnusedPackages = {
+export const withoutUnusedPackages = {
   name: 'without-unused-packages',
   resolveId: { filter: { id: /^(aws-ssl-profiles|@grpc\/proto-loader)$/ }, handler: (name) => `\0unused:${name}` },
   load: {
@@ -168,8 +168,8 @@ export async function bundle() {
       format: 'cjs',
       // Jest does not support import().
       dynamicImportInCjs: false,
-      // Shoal's own names are not mangled, to keep stack traces and profiles readable.
-      minify: { compress: true, mangle: false, codegen: { removeWhitespace: true } },
+      // Functions and classes keep their names, for stack traces and profiles.
+      minify: { compress: true, mangle: { toplevel: false, keepNames: true }, codegen: { removeWhitespace: true } },
       intro: PRELUDE,
       footer: ({ isEntry, isDynamicEntry }) => (isEntry || isDynamicEntry ? '' : EXPORTS_AS_VALUES),
       minifyInternalExports: false,
