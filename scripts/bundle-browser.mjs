@@ -7,7 +7,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { createRequire, isBuiltin } from 'node:module';
 import { join } from 'node:path';
 import { build } from 'rolldown';
-import { buildIdentity, withoutUnusedPackages } from './bundle.mjs';
+import { buildIdentity } from './bundle.mjs';
 import { compactCharsetTables } from './bundle-charset-tables.mjs';
 import { writeCredits } from './credits.mjs';
 
@@ -30,7 +30,7 @@ const ABSENT_MODULES = new Map([
   ['selfsigned', 'TLS'],
 ]);
 
-/** Files that need a cluster or a helper process, each with the class that other files import from it. */
+/** Files that need a cluster or a helper process, each with the name that other files import from it. */
 const SERVER_FILES = new Map([
   [join(root, 'sql', 'schema', 'catalog', 'schema-sync.ts'), 'SchemaSync'],
   [join(root, 'sql', 'session', 'cluster', 'cluster-globals.ts'), 'ClusterGlobals'],
@@ -38,6 +38,9 @@ const SERVER_FILES = new Map([
   [join(root, 'sql', 'columnar', 'columnar-replicas.ts'), 'ColumnarReplicas'],
   [join(root, 'sql', 'columnar', 'columnar-queries.ts'), 'ColumnarQueries'],
   [join(root, 'sql', 'offload', 'offload.ts'), 'QueryOffloader'],
+  [join(root, 'sql', 'schema', 'catalog', 'ids', 'counter-owners.ts'), 'CounterOwners'],
+  [join(root, 'pd', 'schedule', 'explain-region.ts'), 'explainRegion'],
+  [join(root, 'pd', 'schedule', 'explain-store.ts'), 'explainStore'],
 ]);
 
 const UNAVAILABLE = `import { unavailableInBrowser } from ${JSON.stringify(join(root, 'base', 'env', 'unavailable.ts'))};`;
@@ -69,7 +72,7 @@ const browserEnvironment = {
     // iconv-lite's own package.json removes its streams in browsers.
     if (source === 'stream' && importer?.includes('iconv-lite')) return null;
     if (isBuiltin(source)) return VIRTUAL + source.replace(/^node:/, '');
-    if (ABSENT_MODULES.has(source)) return VIRTUAL + source;
+    if (ABSENT_MODULES.has(source) || source === 'fzstd') return VIRTUAL + source;
     if (importer?.startsWith(VIRTUAL) === true) return this.resolve(source, inBrowserEnv('runtime.ts'));
     return (source.startsWith('.') && REPLACED_FILES.get(join(importer, '..', source))) || null;
   },
@@ -78,6 +81,9 @@ const browserEnvironment = {
       return `${UNAVAILABLE} export function ${SERVER_FILES.get(id)}() { throw unavailableInBrowser('A cluster or a helper process'); }`;
     if (!id.startsWith(VIRTUAL)) return null;
     const name = id.slice(VIRTUAL.length);
+    // Only Parquet files and the transactions of a replication source are compressed with it.
+    if (name === 'fzstd')
+      return `${UNAVAILABLE} export function Decompress() { throw unavailableInBrowser('Zstandard'); } export { Decompress as decompress };`;
     if (!ABSENT_MODULES.has(name)) return substituteFor(name);
     return `${UNAVAILABLE} throw unavailableInBrowser('${ABSENT_MODULES.get(name)}');`;
   },
@@ -96,7 +102,7 @@ export async function bundleForBrowsers(directory = program) {
         process: [inBrowserEnv('node-process.ts'), 'process'],
       },
     },
-    plugins: [buildIdentity().plugin, withoutUnusedPackages, compactCharsetTables, browserEnvironment],
+    plugins: [buildIdentity().plugin, compactCharsetTables, browserEnvironment],
     // A module whose exports are unused is dropped with its imports, which removes the server's metrics, log and disk.
     treeshake: { moduleSideEffects: (id) => id.includes('node_modules') || id.startsWith(VIRTUAL) },
     optimization: { inlineConst: { mode: 'all' } },

@@ -66,7 +66,7 @@ const builtinsWithoutRequire = {
  * Leaves out the packages that dependencies load only for options that Shoal never sets: Amazon's certificates for mysql2's
  * `ssl: 'Amazon RDS'`, and the .proto parser for gRPC's channelz and ORCA services.
  */
-export const withoutUnusedPackages = {
+const withoutUnusedPackages = {
   name: 'without-unused-packages',
   resolveId: { filter: { id: /^(aws-ssl-profiles|@grpc\/proto-loader)$/ }, handler: (name) => `\0unused:${name}` },
   load: {
