@@ -3,9 +3,9 @@
  * byte.
  */
 
-import { assertNever } from '../../../../base/index.ts';
+import { assert, assertNever } from '../../../../base/index.ts';
 import {
-  type DateTime,
+  DateTime,
   type Datum,
   type Decimal,
   type FieldType,
@@ -107,7 +107,8 @@ function writeDecimal(out: PacketBuffer, value: Decimal): void {
 }
 
 /** Writes the text of `dateTimeText` without creating a string. `fsp` is undefined for a date. */
-function writeDateTime(out: PacketBuffer, value: DateTime, fsp: number | undefined): void {
+function writeDateTime(out: PacketBuffer, value: Datum, fsp: number | undefined): void {
+  assert(value instanceof DateTime, 'a date column has another kind of value');
   out.ensureCapacity(27);
   const { buffer, position } = out;
   let at = putDigits(buffer, position + 1, value.year, 4);
@@ -152,7 +153,7 @@ export function textWriter(type: FieldType, encoder: TextEncoder): ValueWriter {
       return writeBytes;
     case 'datetime': {
       const fsp = type.name === 'date' ? undefined : Math.min(6, Math.max(type.scale, 0));
-      return (out, value) => writeDateTime(out, value as DateTime, fsp);
+      return (out, value) => writeDateTime(out, value, fsp);
     }
     case 'time':
       return (out, value) => out.lenencAscii(timeText(value as number, Math.max(type.scale, 0)));
