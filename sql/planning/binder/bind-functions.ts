@@ -258,14 +258,11 @@ function jsonValueDefault(value: ast.Expression, returning: FieldType | undefine
 
 const METRIC_POSITION = 2;
 
-/**
- * Returns undefined for any other function. Vector literals do not affect the result type, so they stay parameters, and
- * all searches of one form share a cached plan.
- */
+/** Returns undefined for any other function. The literals stay constants, so that a distance equals the one in ORDER BY. */
 function bindVectorCall(binder: ExpressionBinder, node: ast.FunctionCall): Expression | undefined {
   if (node.schema !== undefined || !isVectorFunction(node.name)) return undefined;
   if (isStoredCall(node) && !isBuiltinDistanceCall(binder, node)) return undefined;
-  const args = node.args.map((arg, i) => (i === METRIC_POSITION ? constantLiteralBinder(binder) : binder).bind(arg));
+  const args = constantLiteralBinder(binder).bindAll(node.args);
   return binder.call(node.name === 'vec_distance' ? indexedDistanceFunction(binder, node) : node.name, args);
 }
 

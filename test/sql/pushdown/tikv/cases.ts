@@ -142,8 +142,8 @@ export const CASES: Readonly<Record<string, Case>> = {
     );
     assert.deepEqual(warned.pushed.rows, [['2', '2', '2021-02-03']]);
     assert.notDeepEqual(warned.pushed.warnings, []);
-    assert.deepEqual((await session.same("select id from dates where id > 9 and d <> '2021-02-31'")).pushed.rows, []);
-    assert.match((await session.same("select id from dates where d <> '2021-02-31'")).pushed.error ?? '', /^1525 /);
+    for (const condition of ["id > 9 and d <> '2021-02-31'", "d <> '2021-02-31'"])
+      assert.match((await session.same(`select id from dates where ${condition}`)).pushed.error ?? '', /^1525 /);
   },
 
   async "the transaction's own writes"(session) {
