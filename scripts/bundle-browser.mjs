@@ -39,8 +39,9 @@ const SERVER_FILES = new Map([
   [join(root, 'sql', 'columnar', 'columnar-queries.ts'), 'ColumnarQueries'],
   [join(root, 'sql', 'offload', 'offload.ts'), 'QueryOffloader'],
   [join(root, 'sql', 'schema', 'catalog', 'ids', 'counter-owners.ts'), 'CounterOwners'],
-  [join(root, 'pd', 'schedule', 'explain-region.ts'), 'explainRegion'],
-  [join(root, 'pd', 'schedule', 'explain-store.ts'), 'explainStore'],
+  [join(root, 'sql', 'schema', 'catalog', 'feature-upgrade.ts'), 'FeatureUpgrade'],
+  [join(root, 'sql', 'columnar', 'columnar-router.ts'), 'ColumnarRouter'],
+  [join(root, 'sql', 'columnar', 'nodes', 'columnar-nodes.ts'), 'ColumnarNodes'],
 ]);
 
 const UNAVAILABLE = `import { unavailableInBrowser } from ${JSON.stringify(join(root, 'base', 'env', 'unavailable.ts'))};`;
