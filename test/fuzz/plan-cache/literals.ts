@@ -4,7 +4,7 @@ import type { Choices } from '../choices.ts';
 import { CONSTANTS } from '../expressions.ts';
 import { type Table, valueFor } from '../tables.ts';
 
-/** Quoted names and comments are matched too, so that the digits and quotes in them are passed over. */
+/** Quoted names and comments are matched too, so that the digits and quotes in them are skipped. */
 const TOKEN =
   /`[^`]*`|\/\*.*?\*\/|'(?:[^'\\]|''|\\.)*'|(?<![\p{L}\p{N}_$.@])\d+(?:\.\d+)?(?:e[+-]?\d+)?(?![\p{L}\p{N}_])/gu;
 /** Another value in these places would make the order or the choice of the rows arbitrary. */
