@@ -79,6 +79,8 @@ const SUBFOLDER_ORDER = {
   'tikv-lite': ['kv', 'leveldb', 'cache', 'mvcc', 'raftstore', 'coprocessor', 'txn', 'raw', 'client', 'feed', 'server'],
   sql: [
     'statement',
+    'metadata',
+    'coordination',
     'schema',
     'planning',
     'protocol',

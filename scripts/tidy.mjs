@@ -115,11 +115,11 @@ const SINGLE_MECHANISMS = [
   },
   {
     pattern: /\bisTikv\b/,
-    remedy: 'ask for a capability of the storage (sql/schema/catalog/storage-capabilities.ts)',
+    remedy: 'ask for a capability of the storage (sql/metadata/storage-capabilities.ts)',
     within: ['sql'],
     allowed: [
-      'sql/schema/catalog/storage-capabilities.ts',
-      'sql/schema/catalog/bounded-storage.ts',
+      'sql/metadata/storage-capabilities.ts',
+      'sql/coordination/membership/schema-lease-storage.ts',
       'sql/schema/temporary/routed-storage.ts',
     ],
   },

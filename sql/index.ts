@@ -9,10 +9,18 @@ export { ColumnarNode } from './columnar/nodes/columnar-node.ts';
 export type { FragmentRequest, NodeTransport } from './columnar/nodes/node-links.ts';
 export { withColumnarNodeList } from './columnar/nodes/node-list.ts';
 export type { NodeStatus } from './columnar/nodes/node-status.ts';
+export type { SequenceHandler, SequencerEndpoint, SequencerLink } from './coordination/ids/sequencer-link.ts';
+export { readActiveVersion } from './coordination/membership/feature-record.ts';
+export { gatewayRecords } from './coordination/membership/gateway-records.ts';
+export type { JobLease, JobLeases } from './coordination/membership/job-lease.ts';
 export { generatedKeyOf } from './execution/ddl/compatibility/generated-key.ts';
 export { addedPrimaryKeyParts } from './execution/ddl/compatibility/logged-primary-key.ts';
 export { showCreateTable } from './execution/ddl/show-create.ts';
 export { READS_TEMPORARY_TABLES_FLAG } from './execution/ddl/statement-job.ts';
+export { decodeRecord } from './metadata/json-records.ts';
+export { accountsVersionKey, parseSchemaKey, type SchemaKey } from './metadata/meta-keys.ts';
+export { inTransaction } from './metadata/metadata-transaction.ts';
+export { pagesOf, scanAll, scanLatest } from './metadata/range-scans.ts';
 export { ColumnarUnavailableError, deserializeError, serializeError } from './offload/failure.ts';
 export type { HelperSettings } from './offload/helper-pool.ts';
 export type { FragmentStream } from './offload/parts.ts';
@@ -103,20 +111,13 @@ export { BACKUP_SLOT_KEY, type BinlogSlot, readRetainingSlots } from './schema/c
 export { databasesAt } from './schema/catalog/catalog.ts';
 export { CatalogSnapshot } from './schema/catalog/catalog-snapshot.ts';
 export type { BinlogRewrite, DdlJob } from './schema/catalog/ddl-job.ts';
-export { readActiveVersion } from './schema/catalog/feature-record.ts';
-export type { SequenceHandler, SequencerEndpoint, SequencerLink } from './schema/catalog/ids/sequencer-link.ts';
 export {
   CLIENT_COLLATION,
   readInternedSettings,
   type SessionSettings,
   settingsIdOfKey,
 } from './schema/catalog/interned-settings.ts';
-export type { JobLease, JobLeases } from './schema/catalog/job-lease.ts';
-export { decodeRecord } from './schema/catalog/json-records.ts';
 export { decodeDatabase, decodeTable, encodeTable } from './schema/catalog/meta-json.ts';
-export { accountsVersionKey, parseSchemaKey, type SchemaKey } from './schema/catalog/meta-keys.ts';
-export { inTransaction } from './schema/catalog/metadata-transaction.ts';
-export { pagesOf, scanAll, scanLatest } from './schema/catalog/range-scans.ts';
 export {
   disableTtl,
   isSchemaKey,
@@ -130,7 +131,6 @@ export {
   tableNameIn,
   whyClusterNotEmpty,
 } from './schema/catalog/restored-schema.ts';
-export { gatewayRecords } from './schema/catalog/schema-records.ts';
 export { sideLogUuid } from './schema/catalog/side-logs.ts';
 export { hasShoalData, hasTidbData } from './schema/catalog/tidb-data.ts';
 export {

@@ -1,6 +1,6 @@
 /**
  * An allocator that hands out the values of counters in order, from memory. It stores nothing: its clients
- * reserve ranges durably and grant them to it (`sql/schema/catalog/ids/counters.ts`). It may therefore forget a
+ * reserve ranges durably and grant them to it (`sql/coordination/ids/counters.ts`). It may therefore forget a
  * counter at any time, which only leaves a gap. Requests may be repeated and delayed, with the same consequence.
  */
 

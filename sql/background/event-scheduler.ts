@@ -10,13 +10,13 @@ import { type Logger, PeriodicTask, physicalMsOf, reportIfBug } from '../../base
 import { findTimeZone, SqlError } from '../../engine/index.ts';
 import { quoteQualified } from '../../parser/index.ts';
 import { TransactionError } from '../../tikv-lite/index.ts';
+import { isSameLease, type JobLease } from '../coordination/membership/job-lease.ts';
 import { dueAt, hasScheduleEnded, nextDueOrEnd } from '../execution/program/event-times.ts';
+import { encodeCounter, encodeRecord, parseCounter, readRecord } from '../metadata/json-records.ts';
+import { eventLastDueKey, eventLeaseKey, storedProgramKey } from '../metadata/meta-keys.ts';
+import { inTransaction } from '../metadata/metadata-transaction.ts';
 import { putBinlogMetadata } from '../schema/catalog/binlog-records.ts';
 import type { Catalog } from '../schema/catalog/catalog.ts';
-import { isSameLease, type JobLease } from '../schema/catalog/job-lease.ts';
-import { encodeCounter, encodeRecord, parseCounter, readRecord } from '../schema/catalog/json-records.ts';
-import { eventLastDueKey, eventLeaseKey, storedProgramKey } from '../schema/catalog/meta-keys.ts';
-import { inTransaction } from '../schema/catalog/metadata-transaction.ts';
 import { changedObjects, type Databases, programsOf } from '../schema/catalog/versions/databases.ts';
 import { MAX_SKEW_MS } from '../session/cluster/clock-skew.ts';
 import { runEvent } from '../session/commands/programs/run-event.ts';

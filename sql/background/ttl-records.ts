@@ -5,7 +5,7 @@
 
 import { type Key, keyOf, prefixRange } from '../../base/index.ts';
 import type { Reader, Transaction } from '../../tikv-lite/index.ts';
-import { encodeRecord, readRecord, readRecords } from '../schema/catalog/json-records.ts';
+import { encodeRecord, readRecord, readRecords } from '../metadata/json-records.ts';
 
 const STATUS_PREFIX = 'mshoal:ttl:table:';
 const HISTORY_PREFIX = 'mshoal:ttl:job:';

@@ -1,15 +1,15 @@
 /**
  * Schedules row expiry (TTL). Every gateway runs a scheduler. A table's job belongs to the gateway that holds its
- * lease (`catalog/job-lease.ts`). Another gateway takes it over at its saved position when that has ended. A gateway works
+ * lease (`job-lease.ts`). Another gateway takes it over at its saved position when that has ended. A gateway works
  * on its jobs in turn, each for a short time slice, so that a large table does not delay the others.
  */
 
 import { type Logger, PeriodicTask, pause, reportIfBug, Task } from '../../base/index.ts';
 import { SqlError, stableTableId, type TableInfo } from '../../engine/index.ts';
+import { isSameLease } from '../coordination/membership/job-lease.ts';
+import { inTransaction } from '../metadata/metadata-transaction.ts';
 import type { Catalog } from '../schema/catalog/catalog.ts';
 import type { CatalogSnapshot } from '../schema/catalog/catalog-snapshot.ts';
-import { isSameLease } from '../schema/catalog/job-lease.ts';
-import { inTransaction } from '../schema/catalog/metadata-transaction.ts';
 import { isActive, isFractional, ttlOf } from '../schema/catalog/table-ttl.ts';
 import { changedObjects, tablesOf } from '../schema/catalog/versions/databases.ts';
 import type { ClientSession } from '../session/dispatch/client-session.ts';

@@ -21,8 +21,8 @@ import {
   valueFormatterOf,
 } from '../../engine/index.ts';
 import { quoteIdentifier, quoteQualified, quoteString } from '../../parser/index.ts';
+import { firstPage } from '../metadata/range-scans.ts';
 import type { Catalog } from '../schema/catalog/catalog.ts';
-import { firstPage } from '../schema/catalog/range-scans.ts';
 import { isActive, type TableTtl, ttlColumn, ttlOf } from '../schema/catalog/table-ttl.ts';
 import { tableCodec } from '../schema/table/table-codec.ts';
 import { recordsInKeyOrder } from '../schema/table/table-scan.ts';

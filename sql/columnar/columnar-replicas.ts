@@ -16,12 +16,12 @@ import {
 } from '../../base/index.ts';
 import type { TableInfo } from '../../engine/index.ts';
 import type { ChangeFeed, Storage } from '../../tikv-lite/index.ts';
+import { isTemporaryTable } from '../metadata/temporary-ids.ts';
 import { ColumnarUnavailableError } from '../offload/failure.ts';
 import type { HelperHandle } from '../offload/helper-host.ts';
 import type { Catalog, SchemaListener } from '../schema/catalog/catalog.ts';
 import { allTables } from '../schema/catalog/catalog-snapshot.ts';
 import { needsColumnarReplica } from '../schema/catalog/columnar-replicas.ts';
-import { isTemporaryTable } from '../schema/catalog/temporary-ids.ts';
 import type { ColumnarReplicaStatus, ColumnarStatus } from '../session/state/columnar-status.ts';
 import { AutomaticReplicaPolicy } from './automatic-tables.ts';
 import {

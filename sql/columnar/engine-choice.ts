@@ -5,6 +5,7 @@
 
 import { flatMap } from '../../base/index.ts';
 import { sqlErrors, type TableInfo } from '../../engine/index.ts';
+import { isTemporaryTable } from '../metadata/temporary-ids.ts';
 import type { PreparedPlan, PreparedQuery } from '../planning/binder/prepare-query.ts';
 import { COLUMNAR_QUERY_COST, ROW_EVAL_COST, remoteReadCost } from '../planning/optimizer/cost-units.ts';
 import { outputRows, PhysicalCosts, PLAN_TIME_ESTIMATES, sumCosts } from '../planning/optimizer/physical-cost.ts';
@@ -16,7 +17,6 @@ import {
   usesVectorIndex,
 } from '../planning/plan/physical-plan.ts';
 import { needsColumnarReplica } from '../schema/catalog/columnar-replicas.ts';
-import { isTemporaryTable } from '../schema/catalog/temporary-ids.ts';
 
 export interface AvailableReplicas {
   isReady(tableId: number): boolean;

@@ -22,9 +22,9 @@ import {
   type SessionStorageAndSchema,
 } from '../execution/dml/copy-into-table.ts';
 import { okOutcome } from '../execution/dml/write-outcome.ts';
+import { changeKeys } from '../metadata/metadata-transaction.ts';
 import { statementLogger } from '../schema/catalog/binlog-records.ts';
 import type { Catalog } from '../schema/catalog/catalog.ts';
-import { changeKeys } from '../schema/catalog/metadata-transaction.ts';
 import { tableInZone } from '../schema/table/zoned-default.ts';
 import { RoutedStorage } from '../schema/temporary/routed-storage.ts';
 import type { TemporaryTables } from '../schema/temporary/temporary-tables.ts';

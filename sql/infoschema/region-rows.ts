@@ -7,7 +7,7 @@ import { type KeyRange, MIN_KEY, rangesOverlap } from '../../base/index.ts';
 import { indexRanges, Json, type JsonNode, recordRanges, type TableInfo, type TimeZone } from '../../engine/index.ts';
 import { FLOW_KINDS, type HotRegionResponse, PdError, type StoreBalanceScores } from '../../pd/index.ts';
 import type { ClusterView, RegionStatus, StoreStatus } from '../../tikv-lite/index.ts';
-import { capabilitiesOf } from '../schema/catalog/storage-capabilities.ts';
+import { capabilitiesOf } from '../metadata/storage-capabilities.ts';
 import { sqlErrorOfPd } from '../session/cluster/pd-errors.ts';
 import { regionMetrics } from '../session/cluster/region-figures.ts';
 import { regionKeyHex } from '../session/cluster/region-keys.ts';

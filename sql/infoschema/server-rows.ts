@@ -2,9 +2,9 @@
 
 import { allCharsets, allCollations } from '../../engine/index.ts';
 import { NONRESERVED_WORDS, RESERVED_WORDS } from '../../parser/index.ts';
+import { capabilitiesOf } from '../metadata/storage-capabilities.ts';
 import { binlogBytesAfter, fileNumber, readSlots } from '../schema/catalog/binlog-slots.ts';
 import { runningJobsOf } from '../schema/catalog/job-list.ts';
-import { capabilitiesOf } from '../schema/catalog/storage-capabilities.ts';
 import { locksOf } from '../schema/catalog/xa-records.ts';
 import { type ProcessEntry, processEntry } from '../session/cluster/gateway-group.ts';
 import { ageSecondsOf, xidText } from '../session/state/xa-transactions.ts';

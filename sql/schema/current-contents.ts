@@ -28,10 +28,7 @@ import {
   UTC,
 } from '../../engine/index.ts';
 import { type Reader, rangeContains } from '../../tikv-lite/index.ts';
-import { BackedUpSchema, dataRanges } from './catalog/backed-up-schema.ts';
-import { allTables } from './catalog/catalog-snapshot.ts';
-import { encodeCounter, encodeRecord, parseCounter } from './catalog/json-records.ts';
-import { encodeTable } from './catalog/meta-json.ts';
+import { encodeCounter, encodeRecord, parseCounter } from '../metadata/json-records.ts';
 import {
   discardedRanges,
   oldestVersionKey,
@@ -45,8 +42,11 @@ import {
   tableStatisticsKey,
   tableStatisticsRange,
   unfinishedTableCopiesRange,
-} from './catalog/meta-keys.ts';
-import { pagesOf, scanAll } from './catalog/range-scans.ts';
+} from '../metadata/meta-keys.ts';
+import { pagesOf, scanAll } from '../metadata/range-scans.ts';
+import { BackedUpSchema, dataRanges } from './catalog/backed-up-schema.ts';
+import { allTables } from './catalog/catalog-snapshot.ts';
+import { encodeTable } from './catalog/meta-json.ts';
 import { SCHEMA_HISTORY_RANGES } from './catalog/restored-schema.ts';
 import { collectTableStatistics } from './statistics/collect-table.ts';
 import { decodeTableStatistics, encodeTableStatistics, keyTypeOf } from './statistics/collected-table.ts';

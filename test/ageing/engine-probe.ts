@@ -11,8 +11,8 @@ import {
   nextKey,
   type Ts,
 } from '../../base/index.ts';
-import { decodeRecord } from '../../sql/schema/catalog/json-records.ts';
-import { discardedRanges } from '../../sql/schema/catalog/meta-keys.ts';
+import { decodeRecord } from '../../sql/metadata/json-records.ts';
+import { discardedRanges } from '../../sql/metadata/meta-keys.ts';
 import { CachedEngine } from '../../tikv-lite/cache/cached-engine.ts';
 import { rangeContains } from '../../tikv-lite/kv/key-tree.ts';
 import { plainUserKey, tsOfVersionedKey, userKeyOfVersionedKey } from '../../tikv-lite/mvcc/keys.ts';

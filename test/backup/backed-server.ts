@@ -11,7 +11,7 @@ import { createLogger, type Disk, keyOf, prefixRange, realEnv, TemporaryFiles } 
 import { BinlogNode, SessionDecoder } from '../../binlog/index.ts';
 import { SqlError } from '../../engine/index.ts';
 import { openSql, type SqlLayer } from '../../sql/index.ts';
-import { scanAll } from '../../sql/schema/catalog/range-scans.ts';
+import { scanAll } from '../../sql/metadata/range-scans.ts';
 import { openMemoryStore } from '../sql/support/memory-store.ts';
 import { SqlHarness } from '../sql/support/sql-harness.ts';
 

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { BackedUpSchema, containsExtendedSchema, rangesOfObjects, showCreateTable } from '../../sql/index.ts';
-import { scanAll } from '../../sql/schema/catalog/range-scans.ts';
+import { scanAll } from '../../sql/metadata/range-scans.ts';
 import { openTwoGateways } from '../sql/gateways/two-gateways.ts';
 
 test('a backed-up table has its old definition if an ALTER TABLE was still running', async (t) => {

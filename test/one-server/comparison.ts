@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict';
 import { defined, SeededRandom } from '../../base/index.ts';
+import { fullIdSeries } from '../../sql/coordination/ids/id-series.ts';
 import type { ClientSession, SqlLayer } from '../../sql/index.ts';
 import { allTables } from '../../sql/schema/catalog/catalog-snapshot.ts';
-import { fullIdSeries } from '../../sql/schema/catalog/ids/id-series.ts';
 import { binlogLines, connect, type Deployment, LIMIT_MS, outcomeOf } from './deployment.ts';
 import { SingleServer } from './single-server.ts';
 import { NODES, type Shape, ThreeNodes } from './three-nodes.ts';

@@ -6,9 +6,9 @@
 import { type Key, type KeyRange, type KvPair, prefixRange } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import type { Transaction } from '../../../tikv-lite/index.ts';
+import { decodeRecord } from '../../metadata/json-records.ts';
+import { firstPage } from '../../metadata/range-scans.ts';
 import { putBinlogMetadata } from '../../schema/catalog/binlog-records.ts';
-import { decodeRecord } from '../../schema/catalog/json-records.ts';
-import { firstPage } from '../../schema/catalog/range-scans.ts';
 import { progressAt, progressKey, putProgress } from '../../schema/catalog/replica-progress.ts';
 import type { ClientSession } from '../../session/dispatch/client-session.ts';
 import { NO_CLIENT, resultOf } from '../../session/dispatch/internal-session.ts';

@@ -2,7 +2,7 @@
 
 import { Task } from '../../../base/index.ts';
 import { GtidSet } from '../../../engine/index.ts';
-import { inTransaction } from '../../schema/catalog/metadata-transaction.ts';
+import { inTransaction } from '../../metadata/metadata-transaction.ts';
 import { progressKey, putProgress } from '../../schema/catalog/replica-progress.ts';
 import type { SqlSessionFactory } from '../../session/dispatch/session-factory.ts';
 import type { ServerContext } from '../../session/state/server-context.ts';

@@ -1,13 +1,13 @@
 /**
  * Runs the replication channels that this server owns. A started channel belongs to the gateway that holds its
- * lease (`catalog/job-lease.ts`), and another one claims it when that has ended.
+ * lease (`job-lease.ts`), and another one claims it when that has ended.
  */
 
 import { PeriodicTask, reportIfBug } from '../../../base/index.ts';
 import { LOST_NOTICE_MS, noticeTriggeredTask } from '../../../tikv-lite/index.ts';
+import { encodeRecord } from '../../metadata/json-records.ts';
+import { inTransaction } from '../../metadata/metadata-transaction.ts';
 import type { Catalog } from '../../schema/catalog/catalog.ts';
-import { encodeRecord } from '../../schema/catalog/json-records.ts';
-import { inTransaction } from '../../schema/catalog/metadata-transaction.ts';
 import {
   type ChannelReport,
   editChannel,

@@ -10,8 +10,8 @@
 
 import { defined, type Key, PeriodicTask, reportIfBug, Task } from '../../../base/index.ts';
 import { GtidSet, type SqlError, sqlErrors } from '../../../engine/index.ts';
-import { encodeRecord } from '../../schema/catalog/json-records.ts';
-import { inTransaction } from '../../schema/catalog/metadata-transaction.ts';
+import { encodeRecord } from '../../metadata/json-records.ts';
+import { inTransaction } from '../../metadata/metadata-transaction.ts';
 import { readProgress } from '../../schema/catalog/replica-progress.ts';
 import { gtidsOf } from '../../session/replication/channels/channel-status.ts';
 import {

@@ -7,8 +7,8 @@
 import { ByteReader, ByteWriter, prefixRange } from '../../../base/index.ts';
 import { SqlError } from '../../../engine/index.ts';
 import type { Reader, Transaction } from '../../../tikv-lite/index.ts';
-import { decodeRecord, encodeRecord } from '../../schema/catalog/json-records.ts';
-import { firstPair, scanAll } from '../../schema/catalog/range-scans.ts';
+import { decodeRecord, encodeRecord } from '../../metadata/json-records.ts';
+import { firstPair, scanAll } from '../../metadata/range-scans.ts';
 import { partsOfSegment, segmentKey } from '../../session/replication/channels/relay-records.ts';
 import { RELAY_SEGMENT_BYTES } from '../../session/replication/limits.ts';
 import type {

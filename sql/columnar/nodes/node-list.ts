@@ -15,8 +15,8 @@ import {
   withoutColumnarNode,
 } from '../../../pd/index.ts';
 import type { Storage } from '../../../tikv-lite/index.ts';
-import { inTransaction } from '../../schema/catalog/metadata-transaction.ts';
-import { capabilitiesOf } from '../../schema/catalog/storage-capabilities.ts';
+import { inTransaction } from '../../metadata/metadata-transaction.ts';
+import { capabilitiesOf } from '../../metadata/storage-capabilities.ts';
 
 const LIST_KEY: Key = keyOf('mshoal:columnar:nodes');
 

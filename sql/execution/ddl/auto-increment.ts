@@ -1,7 +1,7 @@
 /** AUTO_INCREMENT handling in ALTER TABLE: numbering existing rows, and resetting the counter. */
 
 import type { ColumnInfo, Datum, TableInfo } from '../../../engine/index.ts';
-import { idAsBigInt, largerId } from '../../schema/catalog/ids/id-series.ts';
+import { idAsBigInt, largerId } from '../../coordination/ids/id-series.ts';
 import { changeSchema, type DdlContext } from './ddl-context.ts';
 import { scanRows } from './scan-rows.ts';
 

@@ -26,9 +26,9 @@ import {
   yieldOrInterrupt,
 } from '../../../engine/index.ts';
 import type { Storage, Transaction } from '../../../tikv-lite/index.ts';
+import { inTransaction } from '../../metadata/metadata-transaction.ts';
+import { firstPage, pagesOf } from '../../metadata/range-scans.ts';
 import type { Catalog } from '../../schema/catalog/catalog.ts';
-import { inTransaction } from '../../schema/catalog/metadata-transaction.ts';
-import { firstPage, pagesOf } from '../../schema/catalog/range-scans.ts';
 import type { StoredRow } from '../../schema/table/stored-row.ts';
 import { type TableCodec, tableCodec } from '../../schema/table/table-codec.ts';
 import { scanRecords } from '../../schema/table/table-scan.ts';

@@ -2,11 +2,11 @@
 
 import { sqlErrors, type TableInfo } from '../../../engine/index.ts';
 import { type AlterDatabase, type AlterTableAction, flashbackTarget, type TableName } from '../../../parser/index.ts';
+import type { QueueWait } from '../../coordination/locks/lock-queue.ts';
+import type { TableWait } from '../../coordination/locks/metadata-locks.ts';
+import type { LockWaitOptions } from '../../coordination/locks/server-locks.ts';
 import { type Catalog, TableIsChanging } from '../../schema/catalog/catalog.ts';
 import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
-import type { QueueWait } from '../../schema/catalog/lock-queue.ts';
-import type { TableWait } from '../../schema/catalog/metadata-locks.ts';
-import type { LockWaitOptions } from '../../schema/catalog/server-locks.ts';
 import type { StatementContext } from '../../statement/statement-context.ts';
 import type { SchemaChange } from '../../statement/traits.ts';
 import { tableLockUses } from '../../statement/usage.ts';

@@ -12,8 +12,8 @@ import {
   type TableInfo,
 } from '../../../engine/index.ts';
 import type { Reader } from '../../../tikv-lite/index.ts';
+import { firstPage } from '../../metadata/range-scans.ts';
 import { rowBinder } from '../../planning/binder/table-expression.ts';
-import { firstPage } from '../../schema/catalog/range-scans.ts';
 import { describeForeignKey, namedOffsets } from '../../schema/table/foreign-keys.ts';
 import { LegacyIndex } from '../../schema/table/legacy-index.ts';
 import { tableCodec } from '../../schema/table/table-codec.ts';

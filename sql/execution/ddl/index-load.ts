@@ -48,7 +48,7 @@ import {
   yieldOrInterrupt,
 } from '../../../engine/index.ts';
 import { type BulkWrite, KeyQueue, type Reader, type Scanner, type Storage } from '../../../tikv-lite/index.ts';
-import { capabilitiesOf } from '../../schema/catalog/storage-capabilities.ts';
+import { capabilitiesOf } from '../../metadata/storage-capabilities.ts';
 import { encodePartitionId } from '../../schema/partition/partition-keys.ts';
 import { type TableCodec, tableCodec } from '../../schema/table/table-codec.ts';
 import { isEmptyRange, recordRangesFrom } from '../../schema/table/table-scan.ts';

@@ -2,10 +2,10 @@
 
 import { defined, type TableId, type ValueOrPromise } from '../../../base/index.ts';
 import { keyRangeTableIds, stableTableId, type TableInfo, tableRange } from '../../../engine/index.ts';
+import { largerId } from '../../coordination/ids/id-series.ts';
 import { hasCollationKeys, hasExtendedSchema, hasPaddedBounds } from '../../schema/catalog/backed-up-schema.ts';
 import type { Catalog, SchemaEdit } from '../../schema/catalog/catalog.ts';
 import type { JobWork } from '../../schema/catalog/ddl-job.ts';
-import { largerId } from '../../schema/catalog/ids/id-series.ts';
 import { JobOwnershipLostError } from '../../schema/catalog/job-recorder.ts';
 import { withNewPhysicalIds } from '../../schema/partition/new-ranges.ts';
 import type { DdlContext, TableChange } from './ddl-context.ts';

@@ -10,10 +10,10 @@ import {
 } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
 import { treeNodes } from '../../../parser/index.ts';
+import { isTemporaryTable } from '../../metadata/temporary-ids.ts';
 import { declaredType } from '../../planning/binder/bind-stored-call.ts';
 import type { SchemaEdit } from '../../schema/catalog/catalog.ts';
 import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
-import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
 import {
   type ProgramInfo,
   type ProgramKind,

@@ -9,9 +9,9 @@ import {
   sqlErrors,
   type TableInfo,
 } from '../../../engine/index.ts';
+import { isTemporaryTable } from '../../metadata/temporary-ids.ts';
 import type { SchemaEdit } from '../../schema/catalog/catalog.ts';
 import { ttlOf } from '../../schema/catalog/table-ttl.ts';
-import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
 import { tablesOf } from '../../schema/catalog/versions/databases.ts';
 import { qualifiedNameKey, SchemaIndex } from '../../schema/catalog/versions/schema-index.ts';
 import { inlineStorageBytes } from '../../schema/partition/mysql-format.ts';

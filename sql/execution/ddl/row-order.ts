@@ -15,7 +15,7 @@ import {
 } from '../../../engine/index.ts';
 import type * as ddl from '../../../parser/index.ts';
 import type { Reader } from '../../../tikv-lite/index.ts';
-import { pagesOf } from '../../schema/catalog/range-scans.ts';
+import { pagesOf } from '../../metadata/range-scans.ts';
 import { implicitPrimaryKey } from '../../schema/table/promoted-key.ts';
 import { tableCodec } from '../../schema/table/table-codec.ts';
 import { warnOfIgnored } from '../../statement/compatibility.ts';

@@ -3,7 +3,7 @@
 import type { TableId, ValueOrPromise } from '../../../base/index.ts';
 import { type ColumnInfo, type Datum, physicalIds, recordRange, type TableInfo } from '../../../engine/index.ts';
 import { RangesScanner, type Reader, type ScanOptions } from '../../../tikv-lite/index.ts';
-import { pagesOf } from '../../schema/catalog/range-scans.ts';
+import { pagesOf } from '../../metadata/range-scans.ts';
 import { tableCodec } from '../../schema/table/table-codec.ts';
 import { eachPage, scanRecords } from '../../schema/table/table-scan.ts';
 import type { DdlContext } from './ddl-context.ts';

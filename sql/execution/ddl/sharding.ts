@@ -7,7 +7,7 @@
 
 import { type ColumnInfo, sqlErrors, type TableInfo } from '../../../engine/index.ts';
 import type * as ddl from '../../../parser/index.ts';
-import { columnLayout, largestCounter, type ShardLayout } from '../../schema/catalog/sharded-ids.ts';
+import { columnLayout, largestCounter, type ShardLayout } from '../../coordination/ids/sharded-ids.ts';
 import { reportIgnored, warnOfIgnored } from '../../statement/compatibility.ts';
 import { columnNamesIn } from './column-dependents.ts';
 import { type DdlContext, reportAsWarning } from './ddl-context.ts';

@@ -17,9 +17,9 @@ import {
   valueFormatterOf,
 } from '../../../engine/index.ts';
 import { quoteAccount, quoteIdentifier, quoteQualified, quoteShowCreateString } from '../../../parser/index.ts';
-import { AUTO_ID_CACHE } from '../../schema/catalog/ids/id-allocator.ts';
+import { AUTO_ID_CACHE } from '../../coordination/ids/id-allocator.ts';
+import { isTemporaryTable } from '../../metadata/temporary-ids.ts';
 import { ttlColumn, ttlOf } from '../../schema/catalog/table-ttl.ts';
-import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
 import { isUniqueAcrossPartitions } from '../../schema/partition/partition-function.ts';
 import { policyOf } from '../../schema/placement/placed-table.ts';
 import { DEFAULT_RANGE_BITS } from './column-definition.ts';

@@ -42,8 +42,8 @@ import {
   yieldOrInterrupt,
 } from '../../../engine/index.ts';
 import type { Snapshot, Transaction } from '../../../tikv-lite/index.ts';
+import { firstPage, firstPair, pagesOf } from '../../metadata/range-scans.ts';
 import type { Catalog } from '../../schema/catalog/catalog.ts';
-import { firstPage, firstPair, pagesOf } from '../../schema/catalog/range-scans.ts';
 import { GlobalIndexEntries } from '../../schema/table/global-entries.ts';
 import type { StoredRow } from '../../schema/table/stored-row.ts';
 import { rowHandleFromLogKey, type TableCodec, tableCodec } from '../../schema/table/table-codec.ts';

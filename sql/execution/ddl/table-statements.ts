@@ -3,11 +3,11 @@
 import { defined, type TableId } from '../../../base/index.ts';
 import { type ForeignKeyInfo, sqlErrors, stableTableId, type TableInfo } from '../../../engine/index.ts';
 import type * as ddl from '../../../parser/index.ts';
+import { counterDatabaseId } from '../../coordination/ids/stored-counter.ts';
+import { isTemporaryTable } from '../../metadata/temporary-ids.ts';
 import { putBinlogMetadata } from '../../schema/catalog/binlog-records.ts';
 import type { SchemaEdit } from '../../schema/catalog/catalog.ts';
-import { counterDatabaseId } from '../../schema/catalog/ids/stored-counter.ts';
 import { rejectMergeTable } from '../../schema/catalog/merged-tables.ts';
-import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
 import { withNewPhysicalIds } from '../../schema/partition/new-ranges.ts';
 import { initializeRowCount } from '../../schema/table/table-scan.ts';
 import { checksForeignKeys } from '../../schema/table/write-session.ts';

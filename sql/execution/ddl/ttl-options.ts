@@ -3,9 +3,9 @@
 import { parseDuration } from '../../../base/index.ts';
 import { sqlErrors, type TableInfo, valueFormatterOf } from '../../../engine/index.ts';
 import type * as ddl from '../../../parser/index.ts';
+import { isTemporaryTable } from '../../metadata/temporary-ids.ts';
 import { bindRowExpression } from '../../planning/binder/table-expression.ts';
 import { isActive, isFractional, type TableTtl, ttlColumn, ttlOf, withTtl } from '../../schema/catalog/table-ttl.ts';
-import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
 import { reportIgnored } from '../../statement/compatibility.ts';
 import {
   type DdlContext,

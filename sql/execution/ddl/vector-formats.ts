@@ -14,9 +14,9 @@ import {
   withVectorFormat,
 } from '../../../engine/index.ts';
 import { quoteQualified } from '../../../parser/index.ts';
+import { isTemporaryTable } from '../../metadata/temporary-ids.ts';
 import type { Catalog } from '../../schema/catalog/catalog.ts';
 import { JobRecorder } from '../../schema/catalog/job-recorder.ts';
-import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
 import type { WrittenTable } from '../../schema/table/row-changer.ts';
 import type { StatementContext } from '../../statement/statement-context.ts';
 import { extensionStatements, vectorFormatAction, vectorFormatText } from './compatibility/logged-extensions.ts';

@@ -5,9 +5,9 @@
 
 import { chain, isPromise, type ValueOrPromise } from '../../../base/index.ts';
 import { sqlErrors, type TableInfo } from '../../../engine/index.ts';
+import { isTemporaryTable } from '../../metadata/temporary-ids.ts';
 import type { Catalog } from '../../schema/catalog/catalog.ts';
 import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
-import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
 import type { WrittenTable } from '../../schema/table/row-changer.ts';
 import {
   type ExecutablePlan,

@@ -6,8 +6,8 @@
 
 import { chain, isPromise, reportIfBug, type ValueOrPromise } from '../../../base/index.ts';
 import { type ColumnInfo, type Datum, SqlError, sqlErrors } from '../../../engine/index.ts';
-import { type IdSeries, idAsBigInt } from '../../schema/catalog/ids/id-series.ts';
-import type { AutoIncrementIdSource } from '../../schema/catalog/ids/statement-ids.ts';
+import { type IdSeries, idAsBigInt } from '../../coordination/ids/id-series.ts';
+import type { AutoIncrementIdSource } from '../../coordination/ids/statement-ids.ts';
 import type { AutoIncrementSettings, StatementContext } from '../../statement/statement-context.ts';
 
 const MAX_UNSIGNED = 2n ** 64n - 1n;

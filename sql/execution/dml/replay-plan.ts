@@ -22,9 +22,9 @@ import {
   yieldOrInterrupt,
 } from '../../../engine/index.ts';
 import type { Transaction } from '../../../tikv-lite/index.ts';
+import { idAsBigInt } from '../../coordination/ids/id-series.ts';
+import { counterValueOfId, shardedRowId } from '../../coordination/ids/sharded-ids.ts';
 import type { Catalog } from '../../schema/catalog/catalog.ts';
-import { idAsBigInt } from '../../schema/catalog/ids/id-series.ts';
-import { counterValueOfId, shardedRowId } from '../../schema/catalog/sharded-ids.ts';
 import { namedOffsets } from '../../schema/table/foreign-keys.ts';
 import { mayLockAhead } from '../../schema/table/lock-ahead.ts';
 import { findRows, imageInTableOrder, type RowFinder, replicatedColumns } from '../../schema/table/replayed-rows.ts';

@@ -10,8 +10,8 @@
 import type { Key, KvPair } from '../../../base/index.ts';
 import { type Datum, type Handle, isCascading, SpillableRowBuffer, sqlErrors, Values } from '../../../engine/index.ts';
 import type { Reader } from '../../../tikv-lite/index.ts';
+import { shardedRowId } from '../../coordination/ids/sharded-ids.ts';
 import type { Catalog } from '../../schema/catalog/catalog.ts';
-import { shardedRowId } from '../../schema/catalog/sharded-ids.ts';
 import { ColumnMatching } from '../../schema/table/column-matching.ts';
 import { LockingReader } from '../../schema/table/locking-reader.ts';
 import type { RowChanger, RowChangers } from '../../schema/table/row-changer.ts';

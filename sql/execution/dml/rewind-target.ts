@@ -2,10 +2,10 @@
 
 import { type ColumnInfo, type PartitionRule, physicalIds, sqlErrors, type TableInfo } from '../../../engine/index.ts';
 import type { TableName } from '../../../parser/index.ts';
+import { isTemporaryTable } from '../../metadata/temporary-ids.ts';
 import type { PlanEnvironment } from '../../planning/binder/bind-context.ts';
 import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
 import { rejectMergeTable } from '../../schema/catalog/merged-tables.ts';
-import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
 import type { WrittenTable } from '../../schema/table/row-changer.ts';
 import { givenOrCurrentDatabase } from '../../statement/default-database.ts';
 

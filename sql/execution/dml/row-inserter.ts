@@ -22,6 +22,8 @@ import {
   withoutWarnings,
   yieldOrInterrupt,
 } from '../../../engine/index.ts';
+import { fullIdSeries } from '../../coordination/ids/id-series.ts';
+import { AutoRandomIds, columnLayout, shardedRowId } from '../../coordination/ids/sharded-ids.ts';
 import {
   type BoundAssignment,
   type BoundInsert,
@@ -30,8 +32,6 @@ import {
 } from '../../planning/binder/bind-insert.ts';
 import { rowBinder } from '../../planning/binder/table-expression.ts';
 import type { Catalog } from '../../schema/catalog/catalog.ts';
-import { fullIdSeries } from '../../schema/catalog/ids/id-series.ts';
-import { AutoRandomIds, columnLayout, shardedRowId } from '../../schema/catalog/sharded-ids.ts';
 import type { MaxKeyTracker } from '../../schema/table/ascending-keys.ts';
 import {
   forEachLockingAhead,

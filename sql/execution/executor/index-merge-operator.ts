@@ -25,8 +25,8 @@ import {
   SqlError,
   sizeClassKeyRange,
 } from '../../../engine/index.ts';
+import { firstPair } from '../../metadata/range-scans.ts';
 import type { ArraySearch, KeyAccess, PhysicalScan, SpatialWindowSearch } from '../../planning/plan/physical-plan.ts';
-import { firstPair } from '../../schema/catalog/range-scans.ts';
 import { elementsOf } from '../../schema/table/array-index.ts';
 import { SpatialIndexCodec } from '../../schema/table/spatial-index.ts';
 import { tableCodec } from '../../schema/table/table-codec.ts';

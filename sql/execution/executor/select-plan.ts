@@ -2,11 +2,11 @@
 
 import { chain, flatMap, isPromise, type ValueOrPromise } from '../../../base/index.ts';
 import type { Operator } from '../../../engine/index.ts';
+import type { MetadataLocks } from '../../coordination/locks/metadata-locks.ts';
 import type { PreparedQuery } from '../../planning/binder/prepare-query.ts';
 import { resultColumns } from '../../planning/binder/result-columns.ts';
 import { isRestricted } from '../../planning/plan/key-ranges.ts';
 import { hasDynamicRanges, type PhysicalPlan, physicalChildren } from '../../planning/plan/physical-plan.ts';
-import type { MetadataLocks } from '../../schema/catalog/metadata-locks.ts';
 import type { PrivilegeRequirement } from '../../statement/required-privileges.ts';
 import type { ResultColumn } from '../../statement/result.ts';
 import type { ExecutablePlan, StatementContext, StatementOutcome } from '../../statement/statement-context.ts';

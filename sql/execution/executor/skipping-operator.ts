@@ -6,9 +6,9 @@
 
 import { type Key, type KeyRange, prefixNextKey } from '../../../base/index.ts';
 import { type Batch, isPadded, skipKeyPart, sliceBatch, yieldOrInterrupt } from '../../../engine/index.ts';
+import { firstPair } from '../../metadata/range-scans.ts';
 import { hasUnsignedSuffix, type KeyPart, rangeKeyParts } from '../../planning/optimizer/access-path.ts';
 import type { PhysicalScan, SkipScanSpec } from '../../planning/plan/physical-plan.ts';
-import { firstPair } from '../../schema/catalog/range-scans.ts';
 import { countExaminedPairs } from './examined-rows.ts';
 import type { ExecutionContext, OperatorFactory } from './execution-context.ts';
 import { batchesOf, GeneratorOperator } from './generator-operator.ts';

@@ -2,7 +2,7 @@
 
 import { isPromise, type ValueOrPromise } from '../../../base/index.ts';
 import type { Transaction } from '../../../tikv-lite/index.ts';
-import type { MetadataLocks, TableLockMode } from '../../schema/catalog/metadata-locks.ts';
+import type { MetadataLocks, TableLockMode } from '../../coordination/locks/metadata-locks.ts';
 import type { StatementContext } from '../../statement/statement-context.ts';
 
 /** Lock modes by table id. 'read' is for tables whose rows are only locked FOR SHARE. */

@@ -21,8 +21,8 @@ import {
   yieldOrInterrupt,
 } from '../../../engine/index.ts';
 import { KeyListScanner, type Reader } from '../../../tikv-lite/index.ts';
+import { pagesOf } from '../../metadata/range-scans.ts';
 import type { PhysicalTextSearch } from '../../planning/plan/physical-plan.ts';
-import { pagesOf } from '../../schema/catalog/range-scans.ts';
 import { tableCodec } from '../../schema/table/table-codec.ts';
 import { type FulltextIndex, tokenizerOfIndex } from '../../schema/table/word-index.ts';
 import type { ExecutionContext, OperatorFactory } from './execution-context.ts';

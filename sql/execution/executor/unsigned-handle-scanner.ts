@@ -7,7 +7,7 @@
 
 import { type Key, type KeyRange, type KvPair, prefixNextKey } from '../../../base/index.ts';
 import type { Reader, Scanner } from '../../../tikv-lite/index.ts';
-import { firstPair } from '../../schema/catalog/range-scans.ts';
+import { firstPair } from '../../metadata/range-scans.ts';
 import { clampRanges } from './key-limits.ts';
 
 const HANDLE_BYTES = 8;

@@ -7,6 +7,7 @@
 import type { KeyRange } from '../../../base/index.ts';
 import { type EvaluationContext, type Expression, yieldOrInterrupt } from '../../../engine/index.ts';
 import type { Reader } from '../../../tikv-lite/index.ts';
+import { pagesOf } from '../../metadata/range-scans.ts';
 import { isRestricted, rangeExpressions } from '../../planning/plan/key-ranges.ts';
 import {
   hasDynamicRanges,
@@ -14,7 +15,6 @@ import {
   type PhysicalScan,
   physicalChildren,
 } from '../../planning/plan/physical-plan.ts';
-import { pagesOf } from '../../schema/catalog/range-scans.ts';
 import type { StatementContext } from '../../statement/statement-context.ts';
 import { compileRanges } from '../executor/key-ranges.ts';
 

@@ -22,8 +22,8 @@ import {
 import type * as ast from '../../../parser/index.ts';
 import { type QueryExpression, type Select, treeNodes } from '../../../parser/index.ts';
 import type { CoprocessorAbilities } from '../../../tikv-lite/index.ts';
+import { isTemporaryTable } from '../../metadata/temporary-ids.ts';
 import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
-import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
 import { type HistoricalSchema, historicalSnapshotOf } from '../../schema/catalog/versions/past-schema.ts';
 import type { TableEstimates } from '../../schema/statistics/table-estimates.ts';
 import { LITERAL_USE, type LiteralSlots, type LiteralUse } from '../../statement/literal-slots.ts';

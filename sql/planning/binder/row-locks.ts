@@ -3,7 +3,7 @@
 import { flatMap } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
-import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
+import { isTemporaryTable } from '../../metadata/temporary-ids.ts';
 import type { LogicalPlan, RowLock } from '../plan/logical-plan.ts';
 import { mapChildren } from '../plan/plan-walk.ts';
 import type { Relation } from './scope.ts';

@@ -19,13 +19,8 @@ import {
   withoutLeftovers,
 } from '../../../engine/index.ts';
 import { type Reader, rangeContains } from '../../../tikv-lite/index.ts';
-import type { ObjectName } from '../../statement/backups.ts';
-import { programKey as nameKey, type ProgramInfo } from '../../statement/program-info.ts';
-import type { SchemaEdit } from './catalog.ts';
-import type { DdlJob, JobWork } from './ddl-job.ts';
-import { idAllocatorKeys } from './ids/stored-counter.ts';
-import { decodeRecord, encodeRecord, parseCounter, readRecords } from './json-records.ts';
-import { decodeDatabase, decodeTable } from './meta-json.ts';
+import { idAllocatorKeys } from '../../coordination/ids/stored-counter.ts';
+import { decodeRecord, encodeRecord, parseCounter, readRecords } from '../../metadata/json-records.ts';
 import {
   databaseContents,
   databaseKey,
@@ -39,7 +34,12 @@ import {
   storedProgramKey,
   storedProgramsRange,
   tableKey,
-} from './meta-keys.ts';
+} from '../../metadata/meta-keys.ts';
+import type { ObjectName } from '../../statement/backups.ts';
+import { programKey as nameKey, type ProgramInfo } from '../../statement/program-info.ts';
+import type { SchemaEdit } from './catalog.ts';
+import type { DdlJob, JobWork } from './ddl-job.ts';
+import { decodeDatabase, decodeTable } from './meta-json.ts';
 import { readDatabases } from './schema-loader.ts';
 import type { CatalogDatabase } from './versions/databases.ts';
 

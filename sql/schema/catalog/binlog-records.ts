@@ -6,6 +6,8 @@
 
 import { encodeUint64, type Key, type KeyRange, keyOf, prefixRange, type Ts } from '../../../base/index.ts';
 import { BINLOG_NOTE_PREFIX, type StatementOrder, type Transaction } from '../../../tikv-lite/index.ts';
+import { decodeRecord, encodeRecord } from '../../metadata/json-records.ts';
+import type { TransactionWriter } from '../../metadata/metadata-transaction.ts';
 import type {
   ChangeMetadata,
   SessionMetadata,
@@ -13,8 +15,6 @@ import type {
   TransactionMetadata,
 } from '../../statement/binlog-metadata.ts';
 import type { ReplicatedStep } from '../../statement/replica-progress.ts';
-import { decodeRecord, encodeRecord } from './json-records.ts';
-import type { TransactionWriter } from './metadata-transaction.ts';
 import { beginReplicatedStep, finishReplicatedStep } from './replica-progress.ts';
 
 /** Holds a `BinlogStart`. */

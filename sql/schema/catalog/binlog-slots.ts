@@ -6,9 +6,9 @@
 
 import { type Key, type KeyRange, keyOf, prefixRange } from '../../../base/index.ts';
 import type { Storage } from '../../../tikv-lite/index.ts';
+import { decodeRecord } from '../../metadata/json-records.ts';
+import { scanLatest } from '../../metadata/range-scans.ts';
 import type { LogFile, LogPosition } from '../../statement/binary-log.ts';
-import { decodeRecord } from './json-records.ts';
-import { scanLatest } from './range-scans.ts';
 
 const PREFIX = 'mshoal:binlog:slot:';
 const SLOT_KEY_RANGE: KeyRange = prefixRange(keyOf(PREFIX));

@@ -28,21 +28,18 @@ import {
   tableRanges,
 } from '../../../engine/index.ts';
 import { type ClusterView, type Storage, type Transaction, TransactionError } from '../../../tikv-lite/index.ts';
-import { programKey as nameKey, type ProgramInfo } from '../../statement/program-info.ts';
-import { SchemaLeaseStorage } from './bounded-storage.ts';
-import { allTables, CatalogSnapshot } from './catalog-snapshot.ts';
-import type { DdlJob } from './ddl-job.ts';
-import { DiscardedRanges, recordDiscarded } from './discarded-ranges.ts';
-import { ExplicitLockManager } from './explicit-locks.ts';
-import { fixedFeatures, type GatewayFeatures } from './gateway-features.ts';
-import { HiddenTables } from './hidden-tables.ts';
-import { IdAllocator } from './ids/id-allocator.ts';
-import { counterDatabaseId, idAllocatorKeys } from './ids/stored-counter.ts';
-import { JobLeases } from './job-lease.ts';
-import type { JobRecorder } from './job-recorder.ts';
-import { encodeCounter, encodeRecord, parseCounter } from './json-records.ts';
-import { LockQueue } from './lock-queue.ts';
-import { encodeDatabase, encodeTable } from './meta-json.ts';
+import { IdAllocator } from '../../coordination/ids/id-allocator.ts';
+import { counterDatabaseId, idAllocatorKeys } from '../../coordination/ids/stored-counter.ts';
+import { ExplicitLockManager } from '../../coordination/locks/explicit-locks.ts';
+import { LockQueue } from '../../coordination/locks/lock-queue.ts';
+import { type HeldTableLock, MetadataLocks, type TableWait } from '../../coordination/locks/metadata-locks.ts';
+import { ServerLocks } from '../../coordination/locks/server-locks.ts';
+import { fixedFeatures, type GatewayFeatures } from '../../coordination/membership/gateway-features.ts';
+import { ddlLockKey } from '../../coordination/membership/gateway-records.ts';
+import { JobLeases } from '../../coordination/membership/job-lease.ts';
+import { SchemaLeaseStorage } from '../../coordination/membership/schema-lease-storage.ts';
+import type { SchemaSync } from '../../coordination/schema-sync.ts';
+import { encodeCounter, encodeRecord, parseCounter } from '../../metadata/json-records.ts';
 import {
   databaseKey,
   databaseRange,
@@ -51,11 +48,17 @@ import {
   schemaVersionKey,
   storedProgramKey,
   tableKey,
-} from './meta-keys.ts';
-import { type HeldTableLock, MetadataLocks, type TableWait } from './metadata-locks.ts';
-import { retryOnConflict } from './metadata-transaction.ts';
+} from '../../metadata/meta-keys.ts';
+import { retryOnConflict } from '../../metadata/metadata-transaction.ts';
+import { scanAll } from '../../metadata/range-scans.ts';
+import { programKey as nameKey, type ProgramInfo } from '../../statement/program-info.ts';
+import { allTables, CatalogSnapshot } from './catalog-snapshot.ts';
+import type { DdlJob } from './ddl-job.ts';
+import { DiscardedRanges, recordDiscarded } from './discarded-ranges.ts';
+import { HiddenTables } from './hidden-tables.ts';
+import type { JobRecorder } from './job-recorder.ts';
+import { encodeDatabase, encodeTable } from './meta-json.ts';
 import type { Policies } from './policy-store.ts';
-import { scanAll } from './range-scans.ts';
 import { RemovedObjects } from './removed-objects.ts';
 import {
   type DefinitionsBeforeChange,
@@ -65,9 +68,6 @@ import {
   SchemaHistory,
 } from './schema-history.ts';
 import { readDatabases, readDatabasesFrom } from './schema-loader.ts';
-import { ddlLockKey } from './schema-records.ts';
-import type { SchemaSync } from './schema-sync.ts';
-import { ServerLocks } from './server-locks.ts';
 import { TableStatistics } from './table-statistics.ts';
 import { UnfinishedChanges } from './unfinished-changes.ts';
 import {

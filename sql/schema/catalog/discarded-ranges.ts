@@ -15,13 +15,13 @@ import {
   type Ts,
 } from '../../../base/index.ts';
 import type { Storage, Transaction } from '../../../tikv-lite/index.ts';
-import { decodeRecord, encodeRecord } from './json-records.ts';
-import { discardedRangeKey, discardedRanges } from './meta-keys.ts';
-import { inTransaction } from './metadata-transaction.ts';
-import { pagesOf } from './range-scans.ts';
+import { SCHEMA_LEASE_MS } from '../../coordination/membership/gateway-records.ts';
+import { decodeRecord, encodeRecord } from '../../metadata/json-records.ts';
+import { discardedRangeKey, discardedRanges } from '../../metadata/meta-keys.ts';
+import { inTransaction } from '../../metadata/metadata-transaction.ts';
+import { pagesOf } from '../../metadata/range-scans.ts';
+import { capabilitiesOf } from '../../metadata/storage-capabilities.ts';
 import { expireRecycled } from './recycle-bin.ts';
-import { SCHEMA_LEASE_MS } from './schema-records.ts';
-import { capabilitiesOf } from './storage-capabilities.ts';
 import { isLockedByXa } from './xa-records.ts';
 
 /** A gateway learns of a schema change within its lease, so a reader of the old range may begin that much after the commit. */

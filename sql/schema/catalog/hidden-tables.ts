@@ -8,14 +8,14 @@
 import { type Key, keyOf, prefixRange, reportIfBug, type TableId } from '../../../base/index.ts';
 import { type TableInfo, tableRange } from '../../../engine/index.ts';
 import type { Storage, Transaction } from '../../../tikv-lite/index.ts';
+import type { IdAllocator } from '../../coordination/ids/id-allocator.ts';
+import { idAllocatorKeys } from '../../coordination/ids/stored-counter.ts';
+import { isSameLease, type JobLease, type JobLeases } from '../../coordination/membership/job-lease.ts';
+import { SchemaLeaseError } from '../../coordination/membership/registration.ts';
+import { decodeRecord, encodeRecord, readRecord } from '../../metadata/json-records.ts';
+import { inTransaction } from '../../metadata/metadata-transaction.ts';
+import { scanLatest } from '../../metadata/range-scans.ts';
 import { destroyImmediately, recordDiscarded } from './discarded-ranges.ts';
-import type { IdAllocator } from './ids/id-allocator.ts';
-import { idAllocatorKeys } from './ids/stored-counter.ts';
-import { isSameLease, type JobLease, type JobLeases } from './job-lease.ts';
-import { decodeRecord, encodeRecord, readRecord } from './json-records.ts';
-import { inTransaction } from './metadata-transaction.ts';
-import { scanLatest } from './range-scans.ts';
-import { SchemaLeaseError } from './registration.ts';
 import type { TableStatistics } from './table-statistics.ts';
 
 const PREFIX = 'mshoal:hidden-table:';

@@ -6,9 +6,9 @@
 
 import { type Key, type KeyRange, keyOf, LruCache, prefixRange, reportIfBug } from '../../../base/index.ts';
 import { MAX_SESSION_SETTINGS_ID, type Reader, type Storage } from '../../../tikv-lite/index.ts';
-import { decodeRecord } from './json-records.ts';
-import { inTransaction } from './metadata-transaction.ts';
-import { scanAll } from './range-scans.ts';
+import { decodeRecord } from '../../metadata/json-records.ts';
+import { inTransaction } from '../../metadata/metadata-transaction.ts';
+import { scanAll } from '../../metadata/range-scans.ts';
 
 const PREFIX = 'mshoal:binlog:session:';
 const SETTINGS_RANGE: KeyRange = prefixRange(keyOf(PREFIX));

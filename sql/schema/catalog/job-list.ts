@@ -2,11 +2,11 @@
 
 import type { KeyRange } from '../../../base/index.ts';
 import type { Storage } from '../../../tikv-lite/index.ts';
+import { decodeRecord, encodeRecord, readRecord } from '../../metadata/json-records.ts';
+import { endedJobKey, endedJobs, runningJobKey, runningJobs } from '../../metadata/meta-keys.ts';
+import { inTransaction } from '../../metadata/metadata-transaction.ts';
+import { scanLatest } from '../../metadata/range-scans.ts';
 import { type DdlJob, hasEnded } from './ddl-job.ts';
-import { decodeRecord, encodeRecord, readRecord } from './json-records.ts';
-import { endedJobKey, endedJobs, runningJobKey, runningJobs } from './meta-keys.ts';
-import { inTransaction } from './metadata-transaction.ts';
-import { scanLatest } from './range-scans.ts';
 
 /** Returns running jobs, then finished ones, each newest first. */
 export async function listJobs(storage: Storage): Promise<readonly DdlJob[]> {

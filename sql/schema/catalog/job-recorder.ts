@@ -5,12 +5,12 @@
 
 import { sqlErrors } from '../../../engine/index.ts';
 import type { Storage, Transaction } from '../../../tikv-lite/index.ts';
+import { isSameLease } from '../../coordination/membership/job-lease.ts';
+import { encodeRecord, readRecord } from '../../metadata/json-records.ts';
+import { endedJobKey, runningJobKey } from '../../metadata/meta-keys.ts';
+import { inTransaction } from '../../metadata/metadata-transaction.ts';
 import type { QueryMetadataRecord } from './binlog-records.ts';
 import { type BinlogRewrite, type DdlJob, hasEnded, type JobState } from './ddl-job.ts';
-import { isSameLease } from './job-lease.ts';
-import { encodeRecord, readRecord } from './json-records.ts';
-import { endedJobKey, runningJobKey } from './meta-keys.ts';
-import { inTransaction } from './metadata-transaction.ts';
 import { beginReplicatedStep, finishReplicatedStep } from './replica-progress.ts';
 import type { EditedSchema } from './schema-history.ts';
 

@@ -2,9 +2,9 @@
 
 import type { KeyRange, TableId } from '../../../base/index.ts';
 import { type DatabaseInfo, indexRanges, type TableInfo, tableRange } from '../../../engine/index.ts';
+import { encodeRecord } from '../../metadata/json-records.ts';
 import type { SchemaEdit } from './catalog.ts';
 import type { DdlJob } from './ddl-job.ts';
-import { encodeRecord } from './json-records.ts';
 import { decodeTable } from './meta-json.ts';
 
 export function tableBeforeJob(job: DdlJob): TableInfo {

@@ -21,9 +21,9 @@ import {
   type TableInfo,
   type ViewInfo,
 } from '../../../engine/index.ts';
+import { counterDatabaseId } from '../../coordination/ids/stored-counter.ts';
+import { decodeRecord, encodeRecord } from '../../metadata/json-records.ts';
 import { datumFromText, datumToText } from './datum-text.ts';
-import { counterDatabaseId } from './ids/stored-counter.ts';
-import { decodeRecord, encodeRecord } from './json-records.ts';
 import {
   decodePartitioning,
   encodePartitioning,

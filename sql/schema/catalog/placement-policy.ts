@@ -1,7 +1,7 @@
 /** Placement policies, with TiDB's option names and TiDB's KV encoding. */
 
 import { PLACEMENT_STRING_OPTIONS, type PlacementOption, REPLICA_COUNT_OPTIONS } from '../../../parser/index.ts';
-import { decodeRecord, encodeRecord } from './json-records.ts';
+import { decodeRecord, encodeRecord } from '../../metadata/json-records.ts';
 import { type NameJson, nameJson } from './partition-json.ts';
 
 export type PlacementSettings = {

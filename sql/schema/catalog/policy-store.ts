@@ -2,11 +2,11 @@
 
 import { sqlErrors } from '../../../engine/index.ts';
 import type { Reader, Storage } from '../../../tikv-lite/index.ts';
+import { encodeCounter, parseCounter } from '../../metadata/json-records.ts';
+import { policiesRange, policyIdKey, policyKey } from '../../metadata/meta-keys.ts';
+import { scanAll } from '../../metadata/range-scans.ts';
 import type { SchemaEdit } from './catalog.ts';
-import { encodeCounter, parseCounter } from './json-records.ts';
-import { policiesRange, policyIdKey, policyKey } from './meta-keys.ts';
 import { decodePolicy, encodePolicy, type PlacementPolicy } from './placement-policy.ts';
-import { scanAll } from './range-scans.ts';
 
 /** Keyed and sorted by lower-case name. */
 export type Policies = ReadonlyMap<string, PlacementPolicy>;

@@ -15,10 +15,10 @@ import {
   type Storage,
   type Transaction,
 } from '../../../tikv-lite/index.ts';
-import { decodeRecord, encodeRecord } from './json-records.ts';
-import { recycleBin, recycleBinKey } from './meta-keys.ts';
-import { inTransaction } from './metadata-transaction.ts';
-import { pagesOf } from './range-scans.ts';
+import { decodeRecord, encodeRecord } from '../../metadata/json-records.ts';
+import { recycleBin, recycleBinKey } from '../../metadata/meta-keys.ts';
+import { inTransaction } from '../../metadata/metadata-transaction.ts';
+import { pagesOf } from '../../metadata/range-scans.ts';
 
 export interface RecycledObject {
   /** The id of the table or database. */

@@ -9,8 +9,8 @@
 import type { Key } from '../../../base/index.ts';
 import type { TableInfo } from '../../../engine/index.ts';
 import type { Transaction } from '../../../tikv-lite/index.ts';
-import { counterKeys, idAllocatorKeys } from './ids/stored-counter.ts';
-import { eventLastDueKey, eventLeaseKey } from './meta-keys.ts';
+import { counterKeys, idAllocatorKeys } from '../../coordination/ids/stored-counter.ts';
+import { eventLastDueKey, eventLeaseKey } from '../../metadata/meta-keys.ts';
 
 export class RemovedObjects {
   /** The removed tables, by the key of their counter. */

@@ -6,8 +6,8 @@
 import { type Key, keyOf } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import type { Reader, Transaction } from '../../../tikv-lite/index.ts';
+import { encodeRecord, readRecord } from '../../metadata/json-records.ts';
 import type { AppliedPosition, ReplicaProgress, ReplicatedStep } from '../../statement/replica-progress.ts';
-import { encodeRecord, readRecord } from './json-records.ts';
 
 export function progressKey(channel: string): Key {
   return keyOf(`mshoal:replica:progress:${channel}`);

@@ -24,21 +24,7 @@ import {
   tableIdOfKey,
 } from '../../../engine/index.ts';
 import { rangeContains, type Storage, type Transaction } from '../../../tikv-lite/index.ts';
-import type { ProgramInfo } from '../../statement/program-info.ts';
-import { hasCollationKeys, hasPaddedBounds } from './backed-up-schema.ts';
-import {
-  type BinlogSettings,
-  binlogSettingsKey,
-  decodeBinlogSettings,
-  encodeBinlogRecord,
-  putBinlogMetadata,
-} from './binlog-records.ts';
-import type { Catalog, SchemaEdit } from './catalog.ts';
-import { allTables } from './catalog-snapshot.ts';
-import type { DdlJob } from './ddl-job.ts';
-import { undoJob } from './job-rollback.ts';
-import { decodeRecord, parseCounter } from './json-records.ts';
-import { decodeDatabase, decodeTable } from './meta-json.ts';
+import { decodeRecord, parseCounter } from '../../metadata/json-records.ts';
 import {
   accountsVersionKey,
   databasesRange,
@@ -53,9 +39,23 @@ import {
   schemaVersionKey,
   schemaVersionTimesRange,
   storedProgramsRange,
-} from './meta-keys.ts';
-import { inTransaction } from './metadata-transaction.ts';
-import { pagesOf } from './range-scans.ts';
+} from '../../metadata/meta-keys.ts';
+import { inTransaction } from '../../metadata/metadata-transaction.ts';
+import { pagesOf } from '../../metadata/range-scans.ts';
+import type { ProgramInfo } from '../../statement/program-info.ts';
+import { hasCollationKeys, hasPaddedBounds } from './backed-up-schema.ts';
+import {
+  type BinlogSettings,
+  binlogSettingsKey,
+  decodeBinlogSettings,
+  encodeBinlogRecord,
+  putBinlogMetadata,
+} from './binlog-records.ts';
+import type { Catalog, SchemaEdit } from './catalog.ts';
+import { allTables } from './catalog-snapshot.ts';
+import type { DdlJob } from './ddl-job.ts';
+import { undoJob } from './job-rollback.ts';
+import { decodeDatabase, decodeTable } from './meta-json.ts';
 import { withTtlDisabled } from './table-ttl.ts';
 
 /** The prefix of all metadata keys. */

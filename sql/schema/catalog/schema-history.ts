@@ -18,11 +18,17 @@ import {
 } from '../../../base/index.ts';
 import type { DatabaseInfo, TableInfo } from '../../../engine/index.ts';
 import { MAX_REMOTE_VALUE_BYTES, type Reader, type Storage, type Transaction } from '../../../tikv-lite/index.ts';
+import { decodeRecord, encodeCounter, encodeRecord, parseCounter, readRecord } from '../../metadata/json-records.ts';
+import {
+  endedJobKey,
+  oldestVersionKey,
+  schemaDiffKey,
+  schemaDiffPartKey,
+  schemaTimeKey,
+} from '../../metadata/meta-keys.ts';
+import { changeKeys } from '../../metadata/metadata-transaction.ts';
 import { allTables, type CatalogSnapshot } from './catalog-snapshot.ts';
-import { decodeRecord, encodeCounter, encodeRecord, parseCounter, readRecord } from './json-records.ts';
 import { decodeDatabase, decodeTable, encodeDatabase, encodeTable } from './meta-json.ts';
-import { endedJobKey, oldestVersionKey, schemaDiffKey, schemaDiffPartKey, schemaTimeKey } from './meta-keys.ts';
-import { changeKeys } from './metadata-transaction.ts';
 import { changedObjects, type Databases, programsOf } from './versions/databases.ts';
 
 const KEPT_VERSIONS = 4096;

@@ -7,10 +7,7 @@
 import { groupBy, type Key } from '../../../base/index.ts';
 import type { DatabaseInfo, TableInfo } from '../../../engine/index.ts';
 import type { Reader } from '../../../tikv-lite/index.ts';
-import { programKey as nameKey, type ProgramInfo } from '../../statement/program-info.ts';
-import { type CatalogSnapshot, PROGRAMS_BY_ID } from './catalog-snapshot.ts';
-import { decodeRecord, readRecords } from './json-records.ts';
-import { decodeDatabase, decodeTable } from './meta-json.ts';
+import { decodeRecord, readRecords } from '../../metadata/json-records.ts';
 import {
   databaseKey,
   databasesRange,
@@ -18,8 +15,11 @@ import {
   storedProgramsRange,
   tableKey,
   tablesRange,
-} from './meta-keys.ts';
-import { scanAll } from './range-scans.ts';
+} from '../../metadata/meta-keys.ts';
+import { scanAll } from '../../metadata/range-scans.ts';
+import { programKey as nameKey, type ProgramInfo } from '../../statement/program-info.ts';
+import { type CatalogSnapshot, PROGRAMS_BY_ID } from './catalog-snapshot.ts';
+import { decodeDatabase, decodeTable } from './meta-json.ts';
 import { readDiffs, type SchemaDiff } from './schema-history.ts';
 import { type CatalogDatabase, type Databases, withDatabase, withProgram, withTable } from './versions/databases.ts';
 

@@ -2,8 +2,8 @@
 
 import { keyOf, prefixRange } from '../../../base/index.ts';
 import type { Snapshot } from '../../../tikv-lite/index.ts';
-import { tidbBootstrapKeys } from './meta-keys.ts';
-import { firstPair } from './range-scans.ts';
+import { tidbBootstrapKeys } from '../../metadata/meta-keys.ts';
+import { firstPair } from '../../metadata/range-scans.ts';
 
 /** Every version of Shoal writes keys with this prefix when it first starts, and TiDB has none. */
 const SHOAL_RECORDS = prefixRange(keyOf('mshoal:'));

@@ -7,11 +7,11 @@
 
 import { type KeyRange, PeriodicTask, type TableId, type Timers } from '../../../base/index.ts';
 import { type TableInfo, tableRange } from '../../../engine/index.ts';
+import { decodeRecord, encodeRecord } from '../../metadata/json-records.ts';
+import { unfinishedCopyKey, unfinishedTableCopiesRange } from '../../metadata/meta-keys.ts';
+import { scanLatest } from '../../metadata/range-scans.ts';
 import type { Catalog, SchemaEdit } from './catalog.ts';
 import { destroyImmediately } from './discarded-ranges.ts';
-import { decodeRecord, encodeRecord } from './json-records.ts';
-import { unfinishedCopyKey, unfinishedTableCopiesRange } from './meta-keys.ts';
-import { scanLatest } from './range-scans.ts';
 import { tablesOf } from './versions/databases.ts';
 import { SchemaIndex } from './versions/schema-index.ts';
 

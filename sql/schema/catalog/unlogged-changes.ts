@@ -8,8 +8,8 @@
 
 import { type Key, keyOf, type Ts } from '../../../base/index.ts';
 import type { Storage } from '../../../tikv-lite/index.ts';
-import { decodeRecord, encodeRecord, readRecord } from './json-records.ts';
-import { inTransaction } from './metadata-transaction.ts';
+import { decodeRecord, encodeRecord, readRecord } from '../../metadata/json-records.ts';
+import { inTransaction } from '../../metadata/metadata-transaction.ts';
 
 const KEY: Key = keyOf('mshoal:binlog:unlogged');
 /** Beyond this many periods, the two oldest are merged. */

@@ -11,10 +11,10 @@
 import { type Key, type KeyRange, keyOf, prefixRange, rangesOverlap, type Ts } from '../../../base/index.ts';
 import type { XaStatement } from '../../../parser/index.ts';
 import type { PreparedLocks, Reader, Storage, Transaction } from '../../../tikv-lite/index.ts';
+import type { HeldTableLock } from '../../coordination/locks/metadata-locks.ts';
+import { decodeRecord, encodeRecord } from '../../metadata/json-records.ts';
+import { scanAll } from '../../metadata/range-scans.ts';
 import type { XaMetadataRecord } from './binlog-records.ts';
-import { decodeRecord, encodeRecord } from './json-records.ts';
-import type { HeldTableLock } from './metadata-locks.ts';
-import { scanAll } from './range-scans.ts';
 
 const PREFIX = 'mshoal:xa:';
 const XID_HASH_BUCKETS = 4096;

@@ -17,9 +17,9 @@ import {
   type ValueOrPromise,
 } from '../../../base/index.ts';
 import type { Storage } from '../../../tikv-lite/index.ts';
-import { accountsVersionKey } from '../catalog/meta-keys.ts';
-import { commitMetadata, type TransactionWriter } from '../catalog/metadata-transaction.ts';
-import { pagesOf } from '../catalog/range-scans.ts';
+import { accountsVersionKey } from '../../metadata/meta-keys.ts';
+import { commitMetadata, type TransactionWriter } from '../../metadata/metadata-transaction.ts';
+import { pagesOf } from '../../metadata/range-scans.ts';
 import { hostMatches, hostRank } from './host-pattern.ts';
 
 /** What an account stores for authentication, as mysql.user shows it. */

@@ -5,13 +5,13 @@
 
 import { stableTableId } from '../../../engine/index.ts';
 import type { Statement, TableName } from '../../../parser/index.ts';
+import { isTemporaryTable } from '../../metadata/temporary-ids.ts';
 import {
   NO_REQUIREMENTS,
   type PrivilegeRequirement,
   type TableRequirement,
 } from '../../statement/required-privileges.ts';
 import type { CatalogSnapshot } from '../catalog/catalog-snapshot.ts';
-import { isTemporaryTable } from '../catalog/temporary-ids.ts';
 import { routinePrivilege } from './program-privileges.ts';
 import { qualifiedTable } from './read-tables.ts';
 import { statementPrivileges } from './statement-privileges.ts';

@@ -5,8 +5,8 @@
 
 import { type Key, nextKey } from '../../../base/index.ts';
 import type { Reader } from '../../../tikv-lite/index.ts';
-import { tableRowCountKey, tableRowCountsRange } from '../catalog/meta-keys.ts';
-import { pagesOf } from '../catalog/range-scans.ts';
+import { tableRowCountKey, tableRowCountsRange } from '../../metadata/meta-keys.ts';
+import { pagesOf } from '../../metadata/range-scans.ts';
 
 const COUNTS_PER_POLL = 1000;
 

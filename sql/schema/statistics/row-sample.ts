@@ -19,7 +19,7 @@ import {
   type YieldPoint,
 } from '../../../base/index.ts';
 import { PACKED_PAIRS, type Reader } from '../../../tikv-lite/index.ts';
-import { firstPage } from '../catalog/range-scans.ts';
+import { firstPage } from '../../metadata/range-scans.ts';
 import { distance, interpolateKey } from './key-space.ts';
 import { EvenPageSampler, SAMPLE_BYTES, withoutLargeRows } from './spread-pages.ts';
 

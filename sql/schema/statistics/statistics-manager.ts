@@ -26,12 +26,12 @@ import {
   type TableInfo,
 } from '../../../engine/index.ts';
 import { TransactionError } from '../../../tikv-lite/index.ts';
+import { decodeRecord, encodeRecord } from '../../metadata/json-records.ts';
+import { tableRowCountKey, tableRowCountsRange, tableStatisticsKey } from '../../metadata/meta-keys.ts';
+import { inTransaction } from '../../metadata/metadata-transaction.ts';
+import { pagesOf } from '../../metadata/range-scans.ts';
 import type { Catalog, SchemaListener } from '../catalog/catalog.ts';
 import { allTables } from '../catalog/catalog-snapshot.ts';
-import { decodeRecord, encodeRecord } from '../catalog/json-records.ts';
-import { tableRowCountKey, tableRowCountsRange, tableStatisticsKey } from '../catalog/meta-keys.ts';
-import { inTransaction } from '../catalog/metadata-transaction.ts';
-import { pagesOf } from '../catalog/range-scans.ts';
 import { BulkLoadDetector } from './bulk-loads.ts';
 import { collectTableStatistics } from './collect-table.ts';
 import { newStatisticsCache } from './collected-cache.ts';

@@ -16,7 +16,7 @@ import {
   type TimeZone,
 } from '../../../engine/index.ts';
 import type { Reader } from '../../../tikv-lite/index.ts';
-import { firstPage } from '../catalog/range-scans.ts';
+import { firstPage } from '../../metadata/range-scans.ts';
 import { tableCodec } from './table-codec.ts';
 
 export interface IndexCheckContext {

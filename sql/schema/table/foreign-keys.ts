@@ -27,8 +27,8 @@ import {
   type TableInfo,
 } from '../../../engine/index.ts';
 import type { Scanner } from '../../../tikv-lite/index.ts';
+import { firstPage } from '../../metadata/range-scans.ts';
 import type { CatalogSnapshot, ReferencingKey } from '../catalog/catalog-snapshot.ts';
-import { firstPage } from '../catalog/range-scans.ts';
 import { LegacyIndex } from './legacy-index.ts';
 import { LockingReader } from './locking-reader.ts';
 import { isSameValue, type RowImage, type StoredRow } from './stored-row.ts';

@@ -22,7 +22,7 @@ import {
   tablePrefix,
   withTablePrefix,
 } from '../../../engine/index.ts';
-import { pagesOf } from '../catalog/range-scans.ts';
+import { pagesOf } from '../../metadata/range-scans.ts';
 import { partitionFunction } from '../partition/partition-function.ts';
 import type { RowImage, StoredRow } from './stored-row.ts';
 import type { TableWriter } from './table-writer.ts';

@@ -21,7 +21,7 @@ import {
   withTablePrefix,
 } from '../../../engine/index.ts';
 import type { Reader, Scanner } from '../../../tikv-lite/index.ts';
-import { pagesOf } from '../catalog/range-scans.ts';
+import { pagesOf } from '../../metadata/range-scans.ts';
 import { partitionFunction } from '../partition/partition-function.ts';
 import { lockAndRead } from './unique-key-locks.ts';
 import type { WriteSession } from './write-session.ts';

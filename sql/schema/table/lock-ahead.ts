@@ -9,7 +9,7 @@
 import { type Key, type KeyRange, type KvPair, prefixRange, type ValueOrPromise } from '../../../base/index.ts';
 import { type Datum, type Handle, isCascading } from '../../../engine/index.ts';
 import type { RangeLock } from '../../../tikv-lite/index.ts';
-import { isTemporaryTable } from '../catalog/temporary-ids.ts';
+import { isTemporaryTable } from '../../metadata/temporary-ids.ts';
 import { searchPath } from './foreign-keys.ts';
 import { LockingReader } from './locking-reader.ts';
 import type { RowChanger } from './row-changer.ts';

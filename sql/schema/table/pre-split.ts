@@ -14,9 +14,9 @@ import {
   tableRange,
 } from '../../../engine/index.ts';
 import { PdError } from '../../../pd/index.ts';
+import { columnLayout, rowIdLayout } from '../../coordination/ids/sharded-ids.ts';
 import type { StatementContext } from '../../statement/statement-context.ts';
 import type { Catalog } from '../catalog/catalog.ts';
-import { columnLayout, rowIdLayout } from '../catalog/sharded-ids.ts';
 import { tableCodec } from './table-codec.ts';
 
 /** One statement creates at most 2^10 regions for rows, or one for each partition if there are more partitions. */

@@ -1,18 +1,18 @@
 /**
  * Recovers AUTO_INCREMENT counters after a crash. Ids that were reserved but not used are returned, so that the
- * sequence has no gap, as in MySQL 8. `sql/schema/catalog/ids/recovery-marks.ts` explains why that is safe.
+ * sequence has no gap, as in MySQL 8. `sql/coordination/ids/recovery-marks.ts` explains why that is safe.
  */
 
 import type { Clock, Key, KvPair, Ts } from '../../../base/index.ts';
 import { type ColumnInfo, type Datum, indexRanges, recordRanges, type TableInfo, UTC } from '../../../engine/index.ts';
 import { type Reader, type Transaction, TransactionError } from '../../../tikv-lite/index.ts';
+import { idAsBigInt } from '../../coordination/ids/id-series.ts';
+import { parseRecoveryMark, recoveryMarkKeyOf, writeRecoveredCounter } from '../../coordination/ids/recovery-marks.ts';
+import { readStoredValues } from '../../coordination/ids/stored-counter.ts';
+import { idRecoveryMarksRange } from '../../metadata/meta-keys.ts';
+import { firstPair, pagesOf } from '../../metadata/range-scans.ts';
 import type { Catalog } from '../catalog/catalog.ts';
 import { allTables } from '../catalog/catalog-snapshot.ts';
-import { idAsBigInt } from '../catalog/ids/id-series.ts';
-import { parseRecoveryMark, recoveryMarkKeyOf, writeRecoveredCounter } from '../catalog/ids/recovery-marks.ts';
-import { readStoredValues } from '../catalog/ids/stored-counter.ts';
-import { idRecoveryMarksRange } from '../catalog/meta-keys.ts';
-import { firstPair, pagesOf } from '../catalog/range-scans.ts';
 import { readXaRecords } from '../catalog/xa-records.ts';
 import { tableCodec } from './table-codec.ts';
 

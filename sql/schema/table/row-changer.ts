@@ -16,10 +16,10 @@ import {
 } from '../../../engine/index.ts';
 import { quoteIdentifier } from '../../../parser/index.ts';
 import type { StatementOrder } from '../../../tikv-lite/index.ts';
+import { idAsBigInt } from '../../coordination/ids/id-series.ts';
+import { counterValueOfId } from '../../coordination/ids/sharded-ids.ts';
 import type { Catalog } from '../catalog/catalog.ts';
 import type { CatalogSnapshot } from '../catalog/catalog-snapshot.ts';
-import { idAsBigInt } from '../catalog/ids/id-series.ts';
-import { counterValueOfId } from '../catalog/sharded-ids.ts';
 import { partitionFunction } from '../partition/partition-function.ts';
 import { cascadedValue, fitsColumn } from './cascaded-values.ts';
 import { type ChildKey, ForeignKeys, rowIsReferencedError } from './foreign-keys.ts';

@@ -16,7 +16,7 @@ import {
   type Storage,
   TransactionError,
 } from '../../../tikv-lite/index.ts';
-import { firstPair, pagesOf } from '../catalog/range-scans.ts';
+import { firstPair, pagesOf } from '../../metadata/range-scans.ts';
 
 export function scanRecords(reader: Pick<Reader, 'scan'>, table: TableInfo, options: ScanOptions): Scanner {
   const [first, ...others] = recordRanges(table);

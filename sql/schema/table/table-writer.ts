@@ -39,8 +39,8 @@ import {
   TransactionError,
   type TransactionErrorKind,
 } from '../../../tikv-lite/index.ts';
+import { isTemporaryTable } from '../../metadata/temporary-ids.ts';
 import type { RowOperation } from '../../statement/usage.ts';
-import { isTemporaryTable } from '../catalog/temporary-ids.ts';
 import type { MultiValuedIndexEntry } from './array-index.ts';
 import type { LegacyIndex } from './legacy-index.ts';
 import { isSameValue, type StoredRow } from './stored-row.ts';

@@ -29,7 +29,7 @@ import {
   type TransactionOptions,
   type TransactionRangeLocks,
 } from '../../../tikv-lite/index.ts';
-import { FIRST_TEMPORARY_ID } from '../catalog/temporary-ids.ts';
+import { FIRST_TEMPORARY_ID } from '../../metadata/temporary-ids.ts';
 import type { TemporaryStorage, TemporaryTransaction } from './temporary-storage.ts';
 
 const FIRST_TEMPORARY_KEY = tablePrefix(FIRST_TEMPORARY_ID as Parameters<typeof tablePrefix>[0]);

@@ -6,11 +6,11 @@
 
 import type { Clock, DatabaseId, Timers } from '../../../base/index.ts';
 import { type DatabaseInfo, recordRange, type TableInfo, tableIdOfKey } from '../../../engine/index.ts';
+import { encodeCounter } from '../../metadata/json-records.ts';
+import { nextGlobalIdKey } from '../../metadata/meta-keys.ts';
+import { FIRST_TEMPORARY_ID } from '../../metadata/temporary-ids.ts';
 import { Catalog } from '../catalog/catalog.ts';
 import { CatalogSnapshot, type ReferencingKey } from '../catalog/catalog-snapshot.ts';
-import { encodeCounter } from '../catalog/json-records.ts';
-import { nextGlobalIdKey } from '../catalog/meta-keys.ts';
-import { FIRST_TEMPORARY_ID } from '../catalog/temporary-ids.ts';
 import { type MemoryQuota, TemporaryStorage } from './temporary-storage.ts';
 
 /** A schema in which temporary tables take precedence. */

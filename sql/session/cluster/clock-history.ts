@@ -8,7 +8,7 @@ import { composeTs, type Key, keyOf, reportIfBug, type Ts } from '../../../base/
 import { sqlErrors } from '../../../engine/index.ts';
 import { CLOCK_SLEW_FRACTION } from '../../../pd/index.ts';
 import type { ClusterClock, Storage } from '../../../tikv-lite/index.ts';
-import { inTransaction } from '../../schema/catalog/metadata-transaction.ts';
+import { inTransaction } from '../../metadata/metadata-transaction.ts';
 import { type ClockSample, ClockSkew, isSkewed, MAX_SKEW_MS, skewOf } from './clock-skew.ts';
 
 const PERIODS_KEY: Key = keyOf('mshoal:clock:skewed-periods');

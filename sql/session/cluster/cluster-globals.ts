@@ -9,10 +9,10 @@
 import { keyOf, reportIfBug, type Timers, withTimeout } from '../../../base/index.ts';
 import type { Datum } from '../../../engine/index.ts';
 import type { Reader, Storage, Transaction } from '../../../tikv-lite/index.ts';
-import { encodeRecord, readRecord } from '../../schema/catalog/json-records.ts';
-import { inTransaction, type TransactionWriter } from '../../schema/catalog/metadata-transaction.ts';
-import { type GatewayRecord, readSchemaRecords } from '../../schema/catalog/schema-records.ts';
-import type { SchemaSync } from '../../schema/catalog/schema-sync.ts';
+import { type GatewayRecord, readSchemaRecords } from '../../coordination/membership/gateway-records.ts';
+import type { SchemaSync } from '../../coordination/schema-sync.ts';
+import { encodeRecord, readRecord } from '../../metadata/json-records.ts';
+import { inTransaction, type TransactionWriter } from '../../metadata/metadata-transaction.ts';
 import type { LoggedSession } from '../monitoring/logs/logged-session.ts';
 import { isLocalVariable, withLinkedGlobals } from '../variables/global-value.ts';
 import { readPersisted, variableOfText, variableText } from '../variables/persisted-variables.ts';

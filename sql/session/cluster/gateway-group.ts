@@ -6,7 +6,7 @@
 
 import type { Address, Clock } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
-import type { SchemaSync } from '../../schema/catalog/schema-sync.ts';
+import type { SchemaSync } from '../../coordination/schema-sync.ts';
 import type { AccountUsage } from '../../schema/privilege/account-usage.ts';
 import { MAX_SLOW_QUERIES_PER_RPC } from '../monitoring/limits.ts';
 import type { Deadlock, DeadlockLog } from '../monitoring/locks/deadlock-log.ts';

@@ -2,7 +2,7 @@
 
 import { type ColumnInfo, SqlError, sqlErrors, type TableInfo } from '../../../engine/index.ts';
 import type { AnalyzeTable, TableName } from '../../../parser/index.ts';
-import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
+import { isTemporaryTable } from '../../metadata/temporary-ids.ts';
 import { supportsValueKeys } from '../../schema/statistics/value-keys.ts';
 import type { Session } from '../state/session.ts';
 import type { CommandResult } from './command.ts';

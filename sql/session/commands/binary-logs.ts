@@ -6,6 +6,7 @@
 import { pause } from '../../../base/index.ts';
 import { SqlError, sqlErrors } from '../../../engine/index.ts';
 import type { PurgeBinaryLogs } from '../../../parser/index.ts';
+import { changeKeys, inTransaction } from '../../metadata/metadata-transaction.ts';
 import {
   type BinlogStart,
   binlogRotationKey,
@@ -14,7 +15,6 @@ import {
   decodeBinlogSettings,
   encodeBinlogRecord,
 } from '../../schema/catalog/binlog-records.ts';
-import { changeKeys, inTransaction } from '../../schema/catalog/metadata-transaction.ts';
 import { restartSecondaryBinlogs } from '../../schema/catalog/side-logs.ts';
 import {
   BINLOG_DIFFERS,

@@ -4,8 +4,8 @@
 
 import { DdlTextEditor, type Statement, statementSource } from '../../../parser/index.ts';
 import { ddlSessionSettings } from '../../execution/ddl/statement-job.ts';
+import { changeKeys, type TransactionWriter } from '../../metadata/metadata-transaction.ts';
 import { type QueryMetadataRecord, statementLogger } from '../../schema/catalog/binlog-records.ts';
-import { changeKeys, type TransactionWriter } from '../../schema/catalog/metadata-transaction.ts';
 import { traitsOf } from '../../statement/traits.ts';
 import type { Session } from '../state/session.ts';
 import { type Command, type Handler, handlerOf } from './command.ts';

@@ -3,8 +3,8 @@
 import type { KeyRange } from '../../../base/index.ts';
 import { sqlErrors, tableRanges } from '../../../engine/index.ts';
 import type { PartitionNames, TableName } from '../../../parser/index.ts';
-import { capabilitiesOf } from '../../schema/catalog/storage-capabilities.ts';
-import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
+import { capabilitiesOf } from '../../metadata/storage-capabilities.ts';
+import { isTemporaryTable } from '../../metadata/temporary-ids.ts';
 import { sqlErrorOfPd } from '../cluster/pd-errors.ts';
 import type { Session } from '../state/session.ts';
 import { analyzeTable } from './analyze.ts';

@@ -7,12 +7,12 @@ import { type KeyRange, pause } from '../../../base/index.ts';
 import { GtidSet, sqlErrors } from '../../../engine/index.ts';
 import type { ReplicationCommand, ReplicationOption, ReplicationStatement } from '../../../parser/index.ts';
 import type { Transaction } from '../../../tikv-lite/index.ts';
+import { newFencingToken } from '../../coordination/membership/job-lease.ts';
+import { encodeRecord, readRecord } from '../../metadata/json-records.ts';
+import { inTransaction } from '../../metadata/metadata-transaction.ts';
+import { scanAll } from '../../metadata/range-scans.ts';
 import { MIN_FORMAT_FOR_CHANNELS } from '../../schema/catalog/binlog-records.ts';
-import { newFencingToken } from '../../schema/catalog/job-lease.ts';
 import { hasReplicatedJob } from '../../schema/catalog/job-list.ts';
-import { encodeRecord, readRecord } from '../../schema/catalog/json-records.ts';
-import { inTransaction } from '../../schema/catalog/metadata-transaction.ts';
-import { scanAll } from '../../schema/catalog/range-scans.ts';
 import { progressAt } from '../../schema/catalog/replica-progress.ts';
 import type { ReplicaProgress } from '../../statement/replica-progress.ts';
 import {

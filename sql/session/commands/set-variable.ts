@@ -13,9 +13,9 @@ import {
   valueFormatterOf,
 } from '../../../engine/index.ts';
 import type { VariableScope } from '../../../parser/index.ts';
+import { inTransaction, type TransactionWriter } from '../../metadata/metadata-transaction.ts';
 import { areReadEngines } from '../../planning/plan/read-engines.ts';
 import { isClientCharset } from '../../protocol/mysql/messages/client-charset.ts';
-import { inTransaction, type TransactionWriter } from '../../schema/catalog/metadata-transaction.ts';
 import { reportIgnored } from '../../statement/compatibility.ts';
 import { conflictsWithFixedSetting } from '../replication/binlog-variables.ts';
 import type { Session } from '../state/session.ts';

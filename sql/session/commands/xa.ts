@@ -7,12 +7,12 @@
 import { type Datum, fieldTypes, sqlErrors } from '../../../engine/index.ts';
 import type { XaStatement } from '../../../parser/index.ts';
 import type { Transaction } from '../../../tikv-lite/index.ts';
+import { commitMetadata } from '../../metadata/metadata-transaction.ts';
 import {
   MIN_MYSQL_IDENTICAL_FORMAT,
   putBinlogMetadata,
   type XaMetadataRecord,
 } from '../../schema/catalog/binlog-records.ts';
-import { commitMetadata } from '../../schema/catalog/metadata-transaction.ts';
 import { isSameXid, type Xid } from '../../schema/catalog/xa-records.ts';
 import type { Session } from '../state/session.ts';
 import { loggingTransactionLimits, logRolledBackXa, logsRolledBackXa } from '../state/xa-rollback.ts';

@@ -3,6 +3,7 @@
 import { withTimeout } from '../../../base/index.ts';
 import { SqlError, sqlErrors } from '../../../engine/index.ts';
 import { TransactionError } from '../../../tikv-lite/index.ts';
+import { capabilitiesOf } from '../../metadata/storage-capabilities.ts';
 import type {
   ConnectionControl,
   ConnectionIdentity,
@@ -10,7 +11,6 @@ import type {
   SessionFactory,
 } from '../../protocol/mysql/session-port.ts';
 import { type TlsVersion, tlsVersionsOf } from '../../protocol/mysql/tls-versions.ts';
-import { capabilitiesOf } from '../../schema/catalog/storage-capabilities.ts';
 import { AccountAccess, fullAccess, INTERNAL_ACCOUNT } from '../../schema/privilege/account-access.ts';
 import { type AccountCredentials, accountName } from '../../schema/privilege/account-store.ts';
 import type { RoleSettings } from '../../schema/privilege/roles.ts';

@@ -2,7 +2,7 @@
 
 import type { Clock } from '../../../base/index.ts';
 import { stableTableId, type TableInfo } from '../../../engine/index.ts';
-import { FIRST_TEMPORARY_ID } from '../../schema/catalog/temporary-ids.ts';
+import { FIRST_TEMPORARY_ID } from '../../metadata/temporary-ids.ts';
 import {
   type CounterName,
   STATEMENT_COUNTERS,

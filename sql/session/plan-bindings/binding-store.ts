@@ -6,9 +6,9 @@
 import { type Key, keyOf, prefixRange, type Ts } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import type { Reader, Storage } from '../../../tikv-lite/index.ts';
-import { decodeRecord, encodeRecord } from '../../schema/catalog/json-records.ts';
-import { inTransaction } from '../../schema/catalog/metadata-transaction.ts';
-import { scanAll } from '../../schema/catalog/range-scans.ts';
+import { decodeRecord, encodeRecord } from '../../metadata/json-records.ts';
+import { inTransaction } from '../../metadata/metadata-transaction.ts';
+import { scanAll } from '../../metadata/range-scans.ts';
 import { MAX_GLOBAL_BINDINGS, MAX_SESSION_BINDINGS } from './limits.ts';
 import { type BindingSet, NO_BINDINGS, type PlanBinding } from './plan-binding.ts';
 

@@ -6,6 +6,8 @@
 import type { Ts, ValueOrPromise } from '../../../base/index.ts';
 import { type Datum, GtidSet, sqlErrors } from '../../../engine/index.ts';
 import type { Storage } from '../../../tikv-lite/index.ts';
+import { encodeRecord } from '../../metadata/json-records.ts';
+import { inTransaction } from '../../metadata/metadata-transaction.ts';
 import {
   type BinlogSettings,
   binlogSettingsKey,
@@ -18,8 +20,6 @@ import {
 } from '../../schema/catalog/binlog-records.ts';
 import { newSlot, slotKey, slotNames } from '../../schema/catalog/binlog-slots.ts';
 import { SettingsInterner } from '../../schema/catalog/interned-settings.ts';
-import { encodeRecord } from '../../schema/catalog/json-records.ts';
-import { inTransaction } from '../../schema/catalog/metadata-transaction.ts';
 import { binlogStreamsOf, withBinlogStreams, withMariaDbLog } from '../../schema/catalog/side-logs.ts';
 import type { BinaryLog, LogPosition } from '../../statement/binary-log.ts';
 import { requireVariable } from '../variables/variable-definition.ts';

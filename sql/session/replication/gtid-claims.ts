@@ -15,9 +15,9 @@ import {
 } from '../../../base/index.ts';
 import { GtidSet, parseGtid } from '../../../engine/index.ts';
 import type { Reader, Storage, Transaction } from '../../../tikv-lite/index.ts';
+import { inTransaction } from '../../metadata/metadata-transaction.ts';
+import { scanAll } from '../../metadata/range-scans.ts';
 import { binlogStartKey } from '../../schema/catalog/binlog-records.ts';
-import { inTransaction } from '../../schema/catalog/metadata-transaction.ts';
-import { scanAll } from '../../schema/catalog/range-scans.ts';
 import type { BinaryLog } from '../../statement/binary-log.ts';
 import { GTID_CLAIMS_PER_FOLD, MAX_RECENT_GTIDS } from './limits.ts';
 

@@ -2,7 +2,7 @@
 
 import { keyOf, type Random, randomHex } from '../../../base/index.ts';
 import type { Storage, Transaction } from '../../../tikv-lite/index.ts';
-import { inTransaction } from '../../schema/catalog/metadata-transaction.ts';
+import { inTransaction } from '../../metadata/metadata-transaction.ts';
 import { storeInitialVersion } from '../variables/announced-version.ts';
 
 const KEY = keyOf('mshoal:server-uuid');

@@ -4,6 +4,8 @@
 
 import { type Env, PeriodicTask } from '../../../base/index.ts';
 import type { Storage } from '../../../tikv-lite/index.ts';
+import { decodeRecord, encodeRecord } from '../../metadata/json-records.ts';
+import { inTransaction } from '../../metadata/metadata-transaction.ts';
 import {
   type BinlogSlot,
   binlogBytesAfter,
@@ -12,8 +14,6 @@ import {
   type SlotReader,
   slotKey,
 } from '../../schema/catalog/binlog-slots.ts';
-import { decodeRecord, encodeRecord } from '../../schema/catalog/json-records.ts';
-import { inTransaction } from '../../schema/catalog/metadata-transaction.ts';
 import type { BinaryLog } from '../../statement/binary-log.ts';
 import type { ProcessList } from '../monitoring/process-list.ts';
 import { requireVariable } from '../variables/variable-definition.ts';

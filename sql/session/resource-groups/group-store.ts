@@ -3,9 +3,9 @@
 import { type Key, keyOf, prefixRange } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import type { Storage } from '../../../tikv-lite/index.ts';
-import { decodeRecord, encodeRecord, readRecord } from '../../schema/catalog/json-records.ts';
-import { inTransaction } from '../../schema/catalog/metadata-transaction.ts';
-import { scanAll } from '../../schema/catalog/range-scans.ts';
+import { decodeRecord, encodeRecord, readRecord } from '../../metadata/json-records.ts';
+import { inTransaction } from '../../metadata/metadata-transaction.ts';
+import { scanAll } from '../../metadata/range-scans.ts';
 import { MAX_RESOURCE_GROUPS, MAX_RUNAWAY_WATCHES } from './limits.ts';
 import {
   DEFAULT_GROUP,

@@ -2,7 +2,7 @@
 
 import { type Env, pause } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
-import type { LockWaitOptions } from '../../schema/catalog/server-locks.ts';
+import type { LockWaitOptions } from '../../coordination/locks/server-locks.ts';
 import type { ServerContext } from './server-context.ts';
 
 /** The part of the session that the lock needs. */

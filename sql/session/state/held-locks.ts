@@ -6,9 +6,9 @@
 
 import { sqlErrors } from '../../../engine/index.ts';
 import type { LockTables, Statement } from '../../../parser/index.ts';
+import type { LockRequest, SessionLock } from '../../coordination/locks/explicit-locks.ts';
+import type { LockWaitOptions } from '../../coordination/locks/server-locks.ts';
 import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
-import type { LockRequest, SessionLock } from '../../schema/catalog/explicit-locks.ts';
-import type { LockWaitOptions } from '../../schema/catalog/server-locks.ts';
 import type { ExplicitSessionLocks } from '../../statement/statement-context.ts';
 import type { StatementTraits } from '../../statement/traits.ts';
 import { type TableLockUse, tableLockUses } from '../../statement/usage.ts';

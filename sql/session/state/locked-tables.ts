@@ -5,12 +5,12 @@
 
 import { sqlErrors, type TableInfo } from '../../../engine/index.ts';
 import type { LockTables, Statement, TableReference } from '../../../parser/index.ts';
+import type { LockRequest } from '../../coordination/locks/explicit-locks.ts';
 import { tablesReadByView } from '../../execution/ddl/view-references.ts';
 import { affectedTables } from '../../execution/dml/guarded-write.ts';
+import { isTemporaryTable } from '../../metadata/temporary-ids.ts';
 import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
-import type { LockRequest } from '../../schema/catalog/explicit-locks.ts';
 import { rejectMergeTable } from '../../schema/catalog/merged-tables.ts';
-import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
 import { qualifiedTable, tablesNamed } from '../../schema/privilege/read-tables.ts';
 import { givenOrCurrentDatabase } from '../../statement/default-database.ts';
 import type { PrivilegeRequirement } from '../../statement/required-privileges.ts';

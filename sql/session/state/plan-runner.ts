@@ -14,7 +14,7 @@ import {
 } from '../../../engine/index.ts';
 import { DeadlockError, TransactionError } from '../../../tikv-lite/index.ts';
 import { lockTables } from '../../execution/executor/table-guard.ts';
-import { FIRST_TEMPORARY_ID } from '../../schema/catalog/temporary-ids.ts';
+import { FIRST_TEMPORARY_ID } from '../../metadata/temporary-ids.ts';
 import type { OkResult } from '../../statement/result.ts';
 import {
   type ExecutablePlan,

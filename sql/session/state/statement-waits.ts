@@ -8,9 +8,9 @@
 
 import { type Env, Task, type TaskOwner } from '../../../base/index.ts';
 import { StatementSuspended, sqlErrors } from '../../../engine/index.ts';
+import type { UserLocks } from '../../coordination/locks/user-locks.ts';
 import { statementDeadline } from '../../statement/frame.ts';
 import { MAX_WAIT_MS } from '../../statement/limits.ts';
-import type { UserLocks } from '../cluster/user-locks.ts';
 import { repeatCalls } from './repeated-calls.ts';
 import type { SessionState } from './session-state.ts';
 

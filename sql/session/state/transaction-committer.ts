@@ -6,7 +6,7 @@
 import { isPromise, type Tracer, type ValueOrPromise } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import type { Transaction } from '../../../tikv-lite/index.ts';
-import type { LockWaitOptions, ServerLocks } from '../../schema/catalog/server-locks.ts';
+import type { LockWaitOptions, ServerLocks } from '../../coordination/locks/server-locks.ts';
 import { writesPersistentTables } from '../../schema/temporary/routed-storage.ts';
 import type { StatusCounters } from '../../statement/status-counters.ts';
 

@@ -5,8 +5,8 @@
 import type { Key } from '../../../base/index.ts';
 import { SqlError, sqlErrors, tableIdOfKey } from '../../../engine/index.ts';
 import { TransactionError } from '../../../tikv-lite/index.ts';
+import { SchemaLeaseError } from '../../coordination/membership/registration.ts';
 import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
-import { SchemaLeaseError } from '../../schema/catalog/registration.ts';
 import type { SessionState } from './session-state.ts';
 
 export interface TransactionFailure {

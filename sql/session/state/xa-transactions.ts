@@ -33,13 +33,13 @@ import {
   type Transaction,
   type TransactionOptions,
 } from '../../../tikv-lite/index.ts';
+import type { HeldTableLock } from '../../coordination/locks/metadata-locks.ts';
+import type { ServerLocks } from '../../coordination/locks/server-locks.ts';
+import { decodeGateway, gatewayKey } from '../../coordination/membership/gateway-records.ts';
+import type { SchemaSync } from '../../coordination/schema-sync.ts';
+import { commitMetadata } from '../../metadata/metadata-transaction.ts';
+import { capabilitiesOf } from '../../metadata/storage-capabilities.ts';
 import { binlogMetadataKey, encodeBinlogMetadata, type XaMetadataRecord } from '../../schema/catalog/binlog-records.ts';
-import type { HeldTableLock } from '../../schema/catalog/metadata-locks.ts';
-import { commitMetadata } from '../../schema/catalog/metadata-transaction.ts';
-import { decodeGateway, gatewayKey } from '../../schema/catalog/schema-records.ts';
-import type { SchemaSync } from '../../schema/catalog/schema-sync.ts';
-import type { ServerLocks } from '../../schema/catalog/server-locks.ts';
-import { capabilitiesOf } from '../../schema/catalog/storage-capabilities.ts';
 import {
   isSameXid,
   locksOf,

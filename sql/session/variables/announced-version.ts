@@ -2,7 +2,7 @@
 
 import { keyOf } from '../../../base/index.ts';
 import type { Storage, Transaction } from '../../../tikv-lite/index.ts';
-import { changeKeys } from '../../schema/catalog/metadata-transaction.ts';
+import { changeKeys } from '../../metadata/metadata-transaction.ts';
 
 const KEY = keyOf('mshoal:mysql-version');
 const RELEASES = { '8.0': '8.0.44', '8.4': '8.4.7' } as const;

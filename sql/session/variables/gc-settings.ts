@@ -6,7 +6,7 @@
 import { parseDuration } from '../../../base/index.ts';
 import { type Datum, type SqlWarning, sqlErrors } from '../../../engine/index.ts';
 import { changeRetention, DEFAULT_RETENTION, readRetention, type Storage } from '../../../tikv-lite/index.ts';
-import { inTransaction } from '../../schema/catalog/metadata-transaction.ts';
+import { inTransaction } from '../../metadata/metadata-transaction.ts';
 import { requireVariable } from './variable-definition.ts';
 import type { GlobalVariables } from './variable-store.ts';
 

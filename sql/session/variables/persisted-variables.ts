@@ -3,8 +3,8 @@
 import { type Key, keyOf, NO_TS, prefixRange } from '../../../base/index.ts';
 import { canonicalInt, type Datum } from '../../../engine/index.ts';
 import type { Reader, Storage } from '../../../tikv-lite/index.ts';
-import { inTransaction, type TransactionWriter } from '../../schema/catalog/metadata-transaction.ts';
-import { scanAll } from '../../schema/catalog/range-scans.ts';
+import { inTransaction, type TransactionWriter } from '../../metadata/metadata-transaction.ts';
+import { scanAll } from '../../metadata/range-scans.ts';
 import { withLinkedGlobals } from './global-value.ts';
 import { findVariable, requireVariable, type VariableDefinition } from './variable-definition.ts';
 

@@ -12,8 +12,8 @@ import {
   type RemoteLogOptions,
 } from '../../../binlog/remote/index.ts';
 import type { BinlogNodes } from '../../../cli/ctl/binlog.ts';
+import { putFeatureRecord } from '../../../sql/coordination/membership/feature-record.ts';
 import { inTransaction } from '../../../sql/index.ts';
-import { putFeatureRecord } from '../../../sql/schema/catalog/feature-record.ts';
 import type { ChangeFeed } from '../../../tikv-lite/index.ts';
 import { openLoggedServer } from '../statements/logged-server.ts';
 

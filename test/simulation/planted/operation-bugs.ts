@@ -2,7 +2,7 @@
 
 import type { Key, PeerId } from '../../../base/index.ts';
 import type { PdClient } from '../../../pd/index.ts';
-import { gatewayKey } from '../../../sql/schema/catalog/schema-records.ts';
+import { gatewayKey } from '../../../sql/coordination/membership/gateway-records.ts';
 import type { ClusterStorage } from '../../../tikv-lite/index.ts';
 import { type OperationsOptions, planOperations, runOperations } from '../operations/run.ts';
 import { forgetting } from './driver-bugs.ts';

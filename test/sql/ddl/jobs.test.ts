@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { realEnv } from '../../../base/index.ts';
+import { schemaDiffs } from '../../../sql/metadata/meta-keys.ts';
 import { Catalog } from '../../../sql/schema/catalog/catalog.ts';
 import { listJobs } from '../../../sql/schema/catalog/job-list.ts';
-import { schemaDiffs } from '../../../sql/schema/catalog/meta-keys.ts';
 import { SqlHarness } from '../support/sql-harness.ts';
 import { openTestStorage } from '../support/test-storage.ts';
 

@@ -12,8 +12,8 @@ import {
   yieldNow,
 } from '../../../base/index.ts';
 import { tableRange } from '../../../engine/index.ts';
+import { discardedRanges, unfinishedTableCopiesRange } from '../../../sql/metadata/meta-keys.ts';
 import { Catalog } from '../../../sql/schema/catalog/catalog.ts';
-import { discardedRanges, unfinishedTableCopiesRange } from '../../../sql/schema/catalog/meta-keys.ts';
 import type { Storage, Transaction, TransactionOptions } from '../../../tikv-lite/index.ts';
 import { SqlHarness } from '../support/sql-harness.ts';
 import { openTestStorage } from '../support/test-storage.ts';

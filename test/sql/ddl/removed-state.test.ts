@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { databaseContents, eventLastDueKey, idRecoveryMarksRange } from '../../../sql/schema/catalog/meta-keys.ts';
-import { inTransaction } from '../../../sql/schema/catalog/metadata-transaction.ts';
-import { scanLatest } from '../../../sql/schema/catalog/range-scans.ts';
+import { databaseContents, eventLastDueKey, idRecoveryMarksRange } from '../../../sql/metadata/meta-keys.ts';
+import { inTransaction } from '../../../sql/metadata/metadata-transaction.ts';
+import { scanLatest } from '../../../sql/metadata/range-scans.ts';
 import { openClockedServer } from '../past/clocked-server.ts';
 
 const CHANGES = [

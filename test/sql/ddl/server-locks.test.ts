@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { realEnv } from '../../../base/index.ts';
-import { type LockWaitOptions, ServerLocks } from '../../../sql/schema/catalog/server-locks.ts';
+import { type LockWaitOptions, ServerLocks } from '../../../sql/coordination/locks/server-locks.ts';
 
 const stages: (string | undefined)[] = [];
 const patient: LockWaitOptions = {

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { unfinishedTableCopiesRange } from '../../../sql/schema/catalog/meta-keys.ts';
+import { unfinishedTableCopiesRange } from '../../../sql/metadata/meta-keys.ts';
 import { type Storage, TransactionError } from '../../../tikv-lite/index.ts';
 import { SqlHarness } from '../support/sql-harness.ts';
 import { openTestStorage } from '../support/test-storage.ts';

@@ -3,9 +3,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { keyOf } from '../../../base/index.ts';
-import { idRecoveryMarkKey, idRecoveryMarksRange } from '../../../sql/schema/catalog/meta-keys.ts';
-import { changeKeys } from '../../../sql/schema/catalog/metadata-transaction.ts';
-import { scanLatest } from '../../../sql/schema/catalog/range-scans.ts';
+import { idRecoveryMarkKey, idRecoveryMarksRange } from '../../../sql/metadata/meta-keys.ts';
+import { changeKeys } from '../../../sql/metadata/metadata-transaction.ts';
+import { scanLatest } from '../../../sql/metadata/range-scans.ts';
 import { TransactionError } from '../../../tikv-lite/index.ts';
 import { SqlHarness } from '../support/sql-harness.ts';
 import { openTestStorage } from '../support/test-storage.ts';

@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { keyOf } from '../../../base/index.ts';
-import { Counters } from '../../../sql/schema/catalog/ids/counters.ts';
-import { StatementIds } from '../../../sql/schema/catalog/ids/statement-ids.ts';
+import { Counters } from '../../../sql/coordination/ids/counters.ts';
+import { StatementIds } from '../../../sql/coordination/ids/statement-ids.ts';
 import { openCluster } from '../../tikv-lite/client/cluster.ts';
 
 const SERIES = { increment: 1n, offset: 1n, max: 2n ** 31n };

@@ -9,10 +9,10 @@ import {
   NEWEST_FEATURE_VERSION as NEWEST,
   NO_TS,
 } from '../../../base/index.ts';
+import { featureRecordKey, serverIdCounterKey } from '../../../sql/coordination/membership/feature-record.ts';
+import { gatewayKey } from '../../../sql/coordination/membership/gateway-records.ts';
 import { inTransaction } from '../../../sql/index.ts';
-import { featureRecordKey, serverIdCounterKey } from '../../../sql/schema/catalog/feature-record.ts';
-import { parseCounter } from '../../../sql/schema/catalog/json-records.ts';
-import { gatewayKey } from '../../../sql/schema/catalog/schema-records.ts';
+import { parseCounter } from '../../../sql/metadata/json-records.ts';
 import { type Gateway, openTwoGateways, type TwoGateways } from './two-gateways.ts';
 
 function write({ world, a }: TwoGateways, key: Key, value: object | undefined): Promise<void> {

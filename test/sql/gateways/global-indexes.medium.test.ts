@@ -3,10 +3,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { FEATURES, keyOf, prefixRange, SeededRandom, type Ts } from '../../../base/index.ts';
+import { encodeGateway, gatewayKey } from '../../../sql/coordination/membership/gateway-records.ts';
+import { changeKeys } from '../../../sql/metadata/metadata-transaction.ts';
+import { scanAll } from '../../../sql/metadata/range-scans.ts';
 import { DiscardedRanges } from '../../../sql/schema/catalog/discarded-ranges.ts';
-import { changeKeys } from '../../../sql/schema/catalog/metadata-transaction.ts';
-import { scanAll } from '../../../sql/schema/catalog/range-scans.ts';
-import { encodeGateway, gatewayKey } from '../../../sql/schema/catalog/schema-records.ts';
 import { GlobalIndexWorkload, KEY_LAYOUTS } from '../../support/global-index-workload.ts';
 import { Stores } from '../../tikv-lite/client/stores.ts';
 import { openGateway, run } from './gateway-over-stores.ts';

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { keyOf, prefixRange } from '../../../base/index.ts';
-import { scanAll } from '../../../sql/schema/catalog/range-scans.ts';
+import { scanAll } from '../../../sql/metadata/range-scans.ts';
 import { type Gateway, openTwoGateways } from './two-gateways.ts';
 
 async function storedRows({ storage }: Gateway): Promise<number> {

@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { physicalMsOf } from '../../../base/index.ts';
+import { isSameLease, type JobLease } from '../../../sql/coordination/membership/job-lease.ts';
 import { inTransaction } from '../../../sql/index.ts';
-import { isSameLease, type JobLease } from '../../../sql/schema/catalog/job-lease.ts';
 import { openTwoGateways } from './two-gateways.ts';
 
 test('a background job lease lasts while its owner is registered or until it expires, and a new owner fences the old one', async () => {

@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { keyOf } from '../../../base/index.ts';
-import { encodeCounter, parseCounter } from '../../../sql/schema/catalog/json-records.ts';
-import { inTransaction, retryOnConflict } from '../../../sql/schema/catalog/metadata-transaction.ts';
+import { encodeCounter, parseCounter } from '../../../sql/metadata/json-records.ts';
+import { inTransaction, retryOnConflict } from '../../../sql/metadata/metadata-transaction.ts';
 import { TransactionError } from '../../../tikv-lite/index.ts';
 import { openCluster } from '../../tikv-lite/client/cluster.ts';
 

@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { keyOf, prefixRange } from '../../../base/index.ts';
+import { scanAll } from '../../../sql/metadata/range-scans.ts';
 import { DiscardedRanges } from '../../../sql/schema/catalog/discarded-ranges.ts';
-import { scanAll } from '../../../sql/schema/catalog/range-scans.ts';
 import { SnapshotReader } from '../../../tikv-lite/client/snapshot.ts';
 import { Stores } from '../../tikv-lite/client/stores.ts';
 import { openGateway, run } from './gateway-over-stores.ts';

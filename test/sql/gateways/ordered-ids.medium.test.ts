@@ -4,9 +4,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { defined } from '../../../base/index.ts';
 import { type SequenceRequest, Sequencer } from '../../../pd/index.ts';
+import { counterKeys } from '../../../sql/coordination/ids/stored-counter.ts';
+import { parseCounter } from '../../../sql/metadata/json-records.ts';
 import type { SchemaEdit } from '../../../sql/schema/catalog/catalog.ts';
-import { counterKeys } from '../../../sql/schema/catalog/ids/stored-counter.ts';
-import { parseCounter } from '../../../sql/schema/catalog/json-records.ts';
 import { type Gateway, type GatewaySession, openTwoGateways } from './two-gateways.ts';
 
 async function open(hasSequencer: boolean, type = 'INT') {

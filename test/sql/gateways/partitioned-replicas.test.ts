@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { FEATURES, type Ts } from '../../../base/index.ts';
-import { changeKeys } from '../../../sql/schema/catalog/metadata-transaction.ts';
-import { encodeGateway, gatewayKey } from '../../../sql/schema/catalog/schema-records.ts';
+import { encodeGateway, gatewayKey } from '../../../sql/coordination/membership/gateway-records.ts';
+import { changeKeys } from '../../../sql/metadata/metadata-transaction.ts';
 import { openTwoGateways } from './two-gateways.ts';
 
 test('a partitioned table gets no columnar replica until all gateways support that', async () => {

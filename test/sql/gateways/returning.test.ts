@@ -3,9 +3,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { FEATURES, type Ts } from '../../../base/index.ts';
+import { encodeGateway, gatewayKey } from '../../../sql/coordination/membership/gateway-records.ts';
 import { CapturingWriter } from '../../../sql/index.ts';
-import { changeKeys } from '../../../sql/schema/catalog/metadata-transaction.ts';
-import { encodeGateway, gatewayKey } from '../../../sql/schema/catalog/schema-records.ts';
+import { changeKeys } from '../../../sql/metadata/metadata-transaction.ts';
 import { SqlHarness } from '../support/sql-harness.ts';
 import { openTwoGateways } from './two-gateways.ts';
 

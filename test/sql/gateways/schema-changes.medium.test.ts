@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SqlError } from '../../../engine/index.ts';
-import { readSchemaRecords, SCHEMA_LEASE_MS } from '../../../sql/schema/catalog/schema-records.ts';
+import { readSchemaRecords, SCHEMA_LEASE_MS } from '../../../sql/coordination/membership/gateway-records.ts';
 import { type GatewaySession, openTwoGateways, type TwoGateways } from './two-gateways.ts';
 
 async function withTable(run: (gateways: TwoGateways) => Promise<void>): Promise<void> {

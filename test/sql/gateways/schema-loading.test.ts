@@ -2,11 +2,11 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { decodeRecord, encodeRecord } from '../../../sql/schema/catalog/json-records.ts';
+import { decodeRecord, encodeRecord } from '../../../sql/metadata/json-records.ts';
+import { schemaDiffs } from '../../../sql/metadata/meta-keys.ts';
+import { changeKeys } from '../../../sql/metadata/metadata-transaction.ts';
+import { scanLatest } from '../../../sql/metadata/range-scans.ts';
 import { encodeDatabase, encodeTable } from '../../../sql/schema/catalog/meta-json.ts';
-import { schemaDiffs } from '../../../sql/schema/catalog/meta-keys.ts';
-import { changeKeys } from '../../../sql/schema/catalog/metadata-transaction.ts';
-import { scanLatest } from '../../../sql/schema/catalog/range-scans.ts';
 import { readDatabases, readDatabasesFrom } from '../../../sql/schema/catalog/schema-loader.ts';
 import type { CatalogDatabase } from '../../../sql/schema/catalog/versions/databases.ts';
 import { openTwoGateways } from './two-gateways.ts';

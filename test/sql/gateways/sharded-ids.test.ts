@@ -3,9 +3,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { defined, FEATURES, type Ts } from '../../../base/index.ts';
+import { encodeGateway, gatewayKey } from '../../../sql/coordination/membership/gateway-records.ts';
 import { openSql } from '../../../sql/index.ts';
-import { changeKeys } from '../../../sql/schema/catalog/metadata-transaction.ts';
-import { encodeGateway, gatewayKey } from '../../../sql/schema/catalog/schema-records.ts';
+import { changeKeys } from '../../../sql/metadata/metadata-transaction.ts';
 import { clusterViewOf } from '../../../tikv-lite/client/cluster-view.ts';
 import { Stores } from '../../tikv-lite/client/stores.ts';
 import { SqlHarness } from '../support/sql-harness.ts';

@@ -3,9 +3,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { FEATURES, keyOf, NEWEST_FEATURE_VERSION, prefixRange } from '../../../base/index.ts';
+import { changeKeys } from '../../../sql/metadata/metadata-transaction.ts';
+import { scanLatest } from '../../../sql/metadata/range-scans.ts';
 import type { SqlOptions } from '../../../sql/open-sql.ts';
-import { changeKeys } from '../../../sql/schema/catalog/metadata-transaction.ts';
-import { scanLatest } from '../../../sql/schema/catalog/range-scans.ts';
 import { GTID_CLAIMS_PER_FOLD } from '../../../sql/session/replication/limits.ts';
 import { persistingWriter } from '../../../sql/session/variables/persisted-variables.ts';
 import { type GatewaySession, openTwoGateways } from './two-gateways.ts';

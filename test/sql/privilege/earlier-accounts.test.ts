@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { keyOf } from '../../../base/index.ts';
-import { changeKeys } from '../../../sql/schema/catalog/metadata-transaction.ts';
+import { changeKeys } from '../../../sql/metadata/metadata-transaction.ts';
 import { startSqlServer } from '../session/sql-server.ts';
 import { openTestStorage } from '../support/test-storage.ts';
 

@@ -6,7 +6,7 @@ import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { after, type TestContext, test } from 'node:test';
 import { SourceDecoder } from '../../../binlog/index.ts';
 import { relayRange } from '../../../sql/index.ts';
-import { scanLatest } from '../../../sql/schema/catalog/range-scans.ts';
+import { scanLatest } from '../../../sql/metadata/range-scans.ts';
 import { eventually, firstRow, linesOf, ReplicaPair } from '../../ecosystem/sources/replica-pair.ts';
 import { startSqlServer } from '../session/sql-server.ts';
 import { startLoggedServer } from '../support/logged-server.ts';

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { after, before, type TestContext, test } from 'node:test';
 import type { Connection, RowDataPacket } from 'mysql2/promise';
-import { IdAllocator } from '../../../sql/schema/catalog/ids/id-allocator.ts';
+import { IdAllocator } from '../../../sql/coordination/ids/id-allocator.ts';
 import { AccountAccess } from '../../../sql/schema/privilege/account-access.ts';
 import { StatisticsManager } from '../../../sql/schema/statistics/statistics-manager.ts';
 import { PlanCache } from '../../../sql/session/plan-cache/plan-cache.ts';

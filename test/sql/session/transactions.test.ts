@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { InterruptibleWaits, type Key, keyOf, NO_TS, realEnv } from '../../../base/index.ts';
+import { ServerLocks } from '../../../sql/coordination/locks/server-locks.ts';
+import { fixedFeatures } from '../../../sql/coordination/membership/gateway-features.ts';
 import { CatalogSnapshot } from '../../../sql/schema/catalog/catalog-snapshot.ts';
-import { fixedFeatures } from '../../../sql/schema/catalog/gateway-features.ts';
-import { ServerLocks } from '../../../sql/schema/catalog/server-locks.ts';
 import { TransactionControl } from '../../../sql/session/state/transaction-control.ts';
 import { transactionFailure } from '../../../sql/session/state/transaction-errors.ts';
 import type { TransactionCharacteristics } from '../../../sql/session/state/transaction-mode.ts';

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { type Env, realEnv, reportBugsTo } from '../../../base/index.ts';
 import { openSql } from '../../../sql/index.ts';
-import { tableRowCountsRange } from '../../../sql/schema/catalog/meta-keys.ts';
+import { tableRowCountsRange } from '../../../sql/metadata/meta-keys.ts';
 import type { Storage } from '../../../tikv-lite/index.ts';
 import { SqlHarness } from '../support/sql-harness.ts';
 import { openTestStorage } from '../support/test-storage.ts';

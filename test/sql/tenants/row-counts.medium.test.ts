@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { tableRowCountKey, tableRowCountsRange, tableStatisticsKey } from '../../../sql/schema/catalog/meta-keys.ts';
-import { changeKeys } from '../../../sql/schema/catalog/metadata-transaction.ts';
-import { scanLatest } from '../../../sql/schema/catalog/range-scans.ts';
+import { tableRowCountKey, tableRowCountsRange, tableStatisticsKey } from '../../../sql/metadata/meta-keys.ts';
+import { changeKeys } from '../../../sql/metadata/metadata-transaction.ts';
+import { scanLatest } from '../../../sql/metadata/range-scans.ts';
 import { RowCountPoller } from '../../../sql/schema/statistics/count-poller.ts';
 import { openTestStorage } from '../support/test-storage.ts';
 import { openSimulatedServer } from './simulated-server.ts';

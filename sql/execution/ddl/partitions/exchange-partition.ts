@@ -17,10 +17,10 @@ import {
   type TableInfo,
 } from '../../../../engine/index.ts';
 import type * as ddl from '../../../../parser/index.ts';
+import { largerId } from '../../../coordination/ids/id-series.ts';
+import { isTemporaryTable } from '../../../metadata/temporary-ids.ts';
 import { rowBinder } from '../../../planning/binder/table-expression.ts';
 import type { SchemaEdit } from '../../../schema/catalog/catalog.ts';
-import { largerId } from '../../../schema/catalog/ids/id-series.ts';
-import { isTemporaryTable } from '../../../schema/catalog/temporary-ids.ts';
 import { ColumnMatching, isMatchingColumn } from '../../../schema/table/column-matching.ts';
 import type { WrittenTable } from '../../../schema/table/row-changer.ts';
 import { sameStoredFormat } from '../../../schema/table/stored-type.ts';

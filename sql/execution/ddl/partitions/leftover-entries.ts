@@ -7,9 +7,9 @@
 import { type KvPair, nextKey, reportIfBug, type TableId, type ValueOrPromise } from '../../../../base/index.ts';
 import { recordRange, type TableInfo, tableRange, withoutLeftovers } from '../../../../engine/index.ts';
 import type { Transaction } from '../../../../tikv-lite/index.ts';
+import { inTransaction } from '../../../metadata/metadata-transaction.ts';
+import { firstPage } from '../../../metadata/range-scans.ts';
 import type { Catalog } from '../../../schema/catalog/catalog.ts';
-import { inTransaction } from '../../../schema/catalog/metadata-transaction.ts';
-import { firstPage } from '../../../schema/catalog/range-scans.ts';
 import { tablesOf } from '../../../schema/catalog/versions/databases.ts';
 import { SchemaIndex } from '../../../schema/catalog/versions/schema-index.ts';
 import { GlobalIndexEntries } from '../../../schema/table/global-entries.ts';

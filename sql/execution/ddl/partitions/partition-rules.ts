@@ -2,8 +2,8 @@
 
 import { type ColumnInfo, type FieldType, sqlErrors, type TableInfo } from '../../../../engine/index.ts';
 import { type Expression, type Identifier, nodesOfKind } from '../../../../parser/index.ts';
+import { isTemporaryTable } from '../../../metadata/temporary-ids.ts';
 import { expressionText } from '../../../planning/binder/expression-text.ts';
-import { isTemporaryTable } from '../../../schema/catalog/temporary-ids.ts';
 import {
   bindPartitionExpression,
   TEMPORAL_ARGUMENTS,

@@ -22,9 +22,9 @@ import {
   yieldOrInterrupt,
 } from '../../../../engine/index.ts';
 import { RangesScanner, type Transaction } from '../../../../tikv-lite/index.ts';
+import { pagesOf } from '../../../metadata/range-scans.ts';
 import { NO_JOB, type SchemaEdit, TableIsChanging } from '../../../schema/catalog/catalog.ts';
 import { rethrowMappingJobLost } from '../../../schema/catalog/job-recorder.ts';
-import { pagesOf } from '../../../schema/catalog/range-scans.ts';
 import { beginTableCopy, endTableCopy } from '../../../schema/catalog/unfinished-changes.ts';
 import { partitionFunction } from '../../../schema/partition/partition-function.ts';
 import { GlobalIndexEntries } from '../../../schema/table/global-entries.ts';

@@ -14,6 +14,7 @@ import {
   type TableInfo,
 } from '../../../../engine/index.ts';
 import { quoteIdentifier } from '../../../../parser/index.ts';
+import { readStoredValues } from '../../../coordination/ids/stored-counter.ts';
 import { viewDatabase } from '../../../planning/binder/bind-view.ts';
 import { parserModeFor } from '../../../planning/binder/parsed-program.ts';
 import {
@@ -26,7 +27,6 @@ import {
 } from '../../../schema/catalog/binlog-records.ts';
 import type { SchemaEdit } from '../../../schema/catalog/catalog.ts';
 import type { CatalogSnapshot } from '../../../schema/catalog/catalog-snapshot.ts';
-import { readStoredValues } from '../../../schema/catalog/ids/stored-counter.ts';
 import { tableInZone } from '../../../schema/table/zoned-default.ts';
 import type { ProgramInfo } from '../../../statement/program-info.ts';
 import { extensionStatements, nonMysqlOptionClauses } from '../compatibility/logged-extensions.ts';

@@ -12,10 +12,10 @@ import {
   stableTableId,
   type TableInfo,
 } from '../../../../engine/index.ts';
+import { readStoredValues } from '../../../coordination/ids/stored-counter.ts';
+import { discardedRangeKey, eventLastDueKey, recycleBinKey } from '../../../metadata/meta-keys.ts';
 import type { SchemaEdit } from '../../../schema/catalog/catalog.ts';
 import { allTables } from '../../../schema/catalog/catalog-snapshot.ts';
-import { readStoredValues } from '../../../schema/catalog/ids/stored-counter.ts';
-import { discardedRangeKey, eventLastDueKey, recycleBinKey } from '../../../schema/catalog/meta-keys.ts';
 import type { Policies } from '../../../schema/catalog/policy-store.ts';
 import { listRecycled, oldestRecoverable, type RecycledObject } from '../../../schema/catalog/recycle-bin.ts';
 import { withTtlDisabled } from '../../../schema/catalog/table-ttl.ts';

@@ -1,9 +1,9 @@
 /** Moves the tables and databases that DROP and TRUNCATE remove to the recycle bin (`catalog/recycle-bin.ts`). */
 
 import { type DatabaseInfo, generatesIds, type TableInfo } from '../../../../engine/index.ts';
+import { isTemporaryTable } from '../../../metadata/temporary-ids.ts';
 import type { Catalog, SchemaEdit } from '../../../schema/catalog/catalog.ts';
 import { putRecycled, type RecycledObject } from '../../../schema/catalog/recycle-bin.ts';
-import { isTemporaryTable } from '../../../schema/catalog/temporary-ids.ts';
 
 /** Schedules the table's rows for deletion, until which FLASHBACK can bring them back. */
 export async function recycleTable(

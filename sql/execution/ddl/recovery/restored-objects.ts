@@ -7,13 +7,13 @@
 import { defined, reportIfBug } from '../../../../base/index.ts';
 import { type DatabaseInfo, sqlErrors, stableTableId, type TableInfo, tableRanges } from '../../../../engine/index.ts';
 import { quoteIdentifier } from '../../../../parser/index.ts';
+import { readStoredValues } from '../../../coordination/ids/stored-counter.ts';
+import { unfinishedCopyKey } from '../../../metadata/meta-keys.ts';
 import { BackedUpSchema, type SelectedObjects, selectObjectsByName } from '../../../schema/catalog/backed-up-schema.ts';
 import type { SchemaEdit } from '../../../schema/catalog/catalog.ts';
 import type { CatalogSnapshot } from '../../../schema/catalog/catalog-snapshot.ts';
 import { destroyImmediately } from '../../../schema/catalog/discarded-ranges.ts';
-import { readStoredValues } from '../../../schema/catalog/ids/stored-counter.ts';
 import { JobRecorder } from '../../../schema/catalog/job-recorder.ts';
-import { unfinishedCopyKey } from '../../../schema/catalog/meta-keys.ts';
 import { readPolicies } from '../../../schema/catalog/policy-store.ts';
 import { checkTablesSupported } from '../../../schema/catalog/restored-schema.ts';
 import { beginTableCopy, endTableCopy } from '../../../schema/catalog/unfinished-changes.ts';

@@ -7,7 +7,7 @@
 import { yieldNow } from '../../../../base/index.ts';
 import { fieldTypes, SqlError, sqlErrors, type TypedValue, takeCodePoints } from '../../../../engine/index.ts';
 import { type BatchStatement, parseWithMemorySize, printQuery } from '../../../../parser/index.ts';
-import { idAsBigInt } from '../../../schema/catalog/ids/id-series.ts';
+import { idAsBigInt } from '../../../coordination/ids/id-series.ts';
 import { Diagnostics } from '../../../statement/diagnostics.ts';
 import type { PreparedStatement } from '../../plan-cache/prepared-statements.ts';
 import { placeholdersOf } from '../../state/binlog-metadata.ts';

@@ -6,10 +6,10 @@
 
 import { type Key, type KeyRange, keyOf, prefixRange, type ValueOrPromise } from '../../../../base/index.ts';
 import type { Reader, Storage, Transaction } from '../../../../tikv-lite/index.ts';
-import { type JobLease, newFencingToken } from '../../../schema/catalog/job-lease.ts';
-import { decodeRecord, encodeRecord } from '../../../schema/catalog/json-records.ts';
-import { inTransaction } from '../../../schema/catalog/metadata-transaction.ts';
-import { scanAll } from '../../../schema/catalog/range-scans.ts';
+import { type JobLease, newFencingToken } from '../../../coordination/membership/job-lease.ts';
+import { decodeRecord, encodeRecord } from '../../../metadata/json-records.ts';
+import { inTransaction } from '../../../metadata/metadata-transaction.ts';
+import { scanAll } from '../../../metadata/range-scans.ts';
 import { progressKey, putProgress, readProgress } from '../../../schema/catalog/replica-progress.ts';
 import type { LogPosition } from '../../../statement/binary-log.ts';
 import type { ReplicaProgress } from '../../../statement/replica-progress.ts';

@@ -3,7 +3,7 @@
 import type { Env } from '../../../../base/index.ts';
 import { GtidSet } from '../../../../engine/index.ts';
 import type { Storage } from '../../../../tikv-lite/index.ts';
-import { decodeRecord } from '../../../schema/catalog/json-records.ts';
+import { decodeRecord } from '../../../metadata/json-records.ts';
 import type { BinaryLog, LogPosition } from '../../../statement/binary-log.ts';
 import {
   type ChannelError,

@@ -5,9 +5,9 @@
 
 import { type Key, type KeyRange, keyOf, prefixRange } from '../../../../base/index.ts';
 import type { Reader, Storage, Transaction } from '../../../../tikv-lite/index.ts';
-import { readRecord } from '../../../schema/catalog/json-records.ts';
-import { inTransaction } from '../../../schema/catalog/metadata-transaction.ts';
-import { firstPage } from '../../../schema/catalog/range-scans.ts';
+import { readRecord } from '../../../metadata/json-records.ts';
+import { inTransaction } from '../../../metadata/metadata-transaction.ts';
+import { firstPage } from '../../../metadata/range-scans.ts';
 import type { LogPosition } from '../../../statement/binary-log.ts';
 import type { AppliedPosition } from '../../../statement/replica-progress.ts';
 import type { SourceDefaults, SourceServer } from '../../../statement/source-stream.ts';
