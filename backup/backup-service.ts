@@ -3,6 +3,7 @@
  */
 
 import {
+  DAY_MS,
   type Env,
   type Logger,
   messageOf,
@@ -54,6 +55,7 @@ import type { Scope } from './scope.ts';
 import { uploadedUpToWallTime } from './shipped-log.ts';
 import { type BackupSource, takeBackup } from './take-backup.ts';
 import { BackupError, type BackupTarget } from './target.ts';
+import { timeText } from './time-text.ts';
 import type { JobControl } from './worker-pool.ts';
 import { claimTarget, readRestoredFrom, recordRestore } from './writer-claim.ts';
 
@@ -312,7 +314,8 @@ export class BackupService implements Backups {
     // A backup that was taken while the clock itself was ahead records no skew, but its binlog backup does later.
     const correctedMs = log === undefined ? takenMs : uploadedUpToWallTime({ ...log.to, reachedMs: takenMs });
     const copiedMs = Math.min(takenMs - (manifest.clockSkewMs ?? 0), correctedMs);
-    await this.#advanceTimestampOracle(Math.max(copiedMs, log === undefined ? 0 : uploadedUpToWallTime(log.to)) + 1);
+    const newestMs = Math.max(copiedMs, log === undefined ? 0 : uploadedUpToWallTime(log.to));
+    await this.#advanceTimestampOracle(newestMs + 1, warn);
     await restoreSnapshot(job).catch(rethrowAsDamagedBackup);
     await recordRestore(job.storage, job.target, manifest.serverUuid);
     const adopted = manifest.log?.gtids ?? '';
@@ -322,16 +325,24 @@ export class BackupService implements Backups {
     await withCleanup(replayLog(sql, log, { checkInterrupted, warn }), () => disableTtl(sql.catalog));
   }
 
-  /** Advances the timestamp oracle, so that all future commits are newer than the restored data. */
-  async #advanceTimestampOracle(toMs: number): Promise<void> {
+  /**
+   * Advances the timestamp oracle, so that all future commits are newer than the backup. A backup from the distant future
+   * is still restored: a server that is lost while its clock is ahead has had no chance to record the skew.
+   */
+  async #advanceTimestampOracle(toMs: number, warn: (message: string) => void): Promise<void> {
     const { cluster, storage } = this.#options;
     try {
       await cluster.ask({ kind: 'raise-timestamps', toMs });
     } catch (error) {
-      if (!(error instanceof PdError) || error.kind !== 'unsupported') throw error;
-      // A PD without this request derives timestamps from its clock alone.
-      if (physicalMsOf(await storage.currentTs()) < toMs)
+      // PD refuses a time that is more than a day ahead, and the PD of TiKV goes by its clock alone.
+      if (!(error instanceof PdError) || (error.kind !== 'invalid-value' && error.kind !== 'unsupported')) throw error;
+      const aheadMs = toMs - physicalMsOf(await storage.currentTs());
+      if (aheadMs <= 0) return;
+      if (error.kind === 'unsupported' && aheadMs <= DAY_MS)
         throw new BackupError('the backup is newer than the current timestamp of PD: check the clock of PD');
+      warn(
+        `the backup is dated ${timeText(toMs)}, more than a day ahead of this server. Either the clock of the server that wrote it was wrong, or this one is. Check the clock, and take new backups into another target`,
+      );
     }
   }
 

@@ -196,3 +196,23 @@ test('after a clock jump, a restore to a wall-clock time is refused, but one to 
   assert.deepEqual(await fresh.rows('SELECT id FROM d.t'), ['1', '2']);
   assert.ok(physicalMsOf(await fresh.sql.session.session.server.storage.currentTs()) < realEnv.clock.nowMs() + DAY_MS);
 });
+
+test('a server that was lost while its clock was ahead is restored with a warning, and without the skew', async (t) => {
+  const wall = movableWallClock(t);
+  const disk = new MemoryDisk();
+  const target = "'local:///backup'";
+  wall.aheadMs = 20 * DAY_MS;
+  {
+    await using old = await openBackedServer(disk, '11111111-2222-4333-8444-555555555555');
+    for (const text of ['CREATE DATABASE d', 'CREATE TABLE d.t (id INT PRIMARY KEY)', 'INSERT INTO d.t VALUES (1)'])
+      await old.sql.query(text);
+    await old.sql.query(`BACKUP DATABASE * TO ${target}`);
+  }
+  wall.aheadMs = 0;
+  await using fresh = await openBackedServer(disk, '99999999-2222-4333-8444-555555555555');
+  await fresh.sql.query(`RESTORE DATABASE * FROM ${target}`);
+  assert.match((await fresh.rows('SHOW WARNINGS')).join(), /more than a day ahead of this server/);
+  await fresh.sql.query('UPDATE d.t SET id = 2');
+  assert.deepEqual(await fresh.rows('SELECT id FROM d.t'), ['2']);
+  assert.ok(physicalMsOf(await fresh.sql.session.session.server.storage.currentTs()) < realEnv.clock.nowMs() + DAY_MS);
+});
