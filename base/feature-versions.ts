@@ -8,50 +8,38 @@
  *
  * To add a feature, append it with the next number. Check that it is active before writing or sending it, and accept it
  * at all times, because processes learn of a new active version at different moments.
+ *
+ * No process below `BASELINE_FEATURE_VERSION` runs beside this release, so the features up to that version need no check
+ * and are not listed. The exception is the binlog, which keeps its event format until a binlog node raises it.
  */
 
+/** The features that change the binlog's events. Each version in this part of the table begins an event format. */
+const BINLOG_FEATURES = {
+  /** Events are those of MySQL 9.7. Before, BEGIN had no session settings, and XA transactions looked like ordinary ones. */
+  'mysql-events': 3,
+  'logged-programs': 4,
+  'logged-partitions': 6,
+  /** Partial row images, and XA transactions that are rolled back after XA PREPARE. */
+  'written-columns': 7,
+  /** DDL is normalized for MySQL replicas, and non-transactional tables get separate statements. */
+  'normalized-statements': 9,
+  /** One commit may hold several replicated transactions, and replicated DDL keeps its text and server id. */
+  'logged-channels': 16,
+  /** Objects that FLASHBACK or RESTORE brings back are logged with their rows. */
+  'logged-recovery': 16,
+  'tagged-gtids': 18,
+  /** Gateways record which changes result from foreign key actions, and no row image is empty. */
+  'recorded-cascades': 18,
+  /** A TABLE_MAP says whether its table has a generated invisible primary key. */
+  'logged-generated-keys': 18,
+  /** Rows and replicated DDL are logged with the time zone on which they depend, and DDL with the stopword setting. */
+  'logged-time-zones': 18,
+} as const;
+
 export const FEATURES = {
-  /** The intermediate schema states of an index that is built online. */
-  'online-indexes': 1,
-  /** The change log of a table that is copied online. */
-  'online-copies': 2,
-  /** Gateways enforce each other's LOCK TABLES and server-wide locks. */
-  'shared-locks': 3,
-  'stored-programs': 4,
-  'fulltext-entries': 5,
-  partitions: 6,
-  /** Index keys are in the order of language-specific collations. */
-  'language-collations': 7,
-  'multi-valued-indexes': 8,
-  'split-schema-diffs': 9,
-  /** A gateway skips a reserved AUTO_INCREMENT value when another gateway asks it to. */
-  'skipped-ids': 10,
-  /** Prepared XA transactions keep their locks when their gateway dies, and DDL waits for them. */
-  'durable-xa': 11,
-  'stopword-entries': 12,
-  'range-locks': 13,
-  'spatial-entries': 14,
-  /** A store reads several ranges in one request. */
-  'multi-range-scans': 14,
-  /** Stores replicate values above 6 MiB. */
-  'large-values': 15,
-  /** Stores serve the command `ingest`. */
-  ingest: 15,
-  /** AUTO_RANDOM, SHARD_ROW_ID_BITS and PRE_SPLIT_REGIONS. */
-  'sharded-ids': 15,
-  /** Gateways publish change notices, so that the others need not poll. */
-  'change-notices': 15,
-  /** Gateways on TiKV commit the order records that the binlog needs. */
-  'order-records': 15,
-  flashback: 16,
-  'row-expiry': 16,
-  'replication-channels': 16,
-  'partitioned-columnar-replicas': 17,
+  ...BINLOG_FEATURES,
   /** REPLICATE_SELECTION and `binlog_replica_selections`. */
   'replication-selections': 18,
-  'tagged-gtids': 18,
-  /** Gateways record which changes result from foreign key actions, and the binlog has event format 8. */
-  'recorded-cascades': 18,
   /** The active version is stored in the cluster and in every data directory. */
   'stored-feature-version': 19,
   /** Every call names its cluster, so stores refuse Raft messages that do not. */
@@ -146,10 +134,26 @@ export type Feature = keyof typeof FEATURES;
 export const NEWEST_FEATURE_VERSION: number = Math.max(...Object.values(FEATURES));
 
 /**
- * The version of Shoal 0.8.0, the last release that stored none. Data without a stored version may use every feature up
- * to this one, so each of those is active whenever the running processes support it.
+ * The version of Shoal 0.8.0. It is the oldest that may run beside this release (`retired-processes.ts`), and the active
+ * version of all data that has none stored, whichever release wrote it.
  */
 export const BASELINE_FEATURE_VERSION = 17;
+
+export type BinlogFeature = keyof typeof BINLOG_FEATURES;
+
+const EVENT_FORMAT_VERSIONS: readonly number[] = [...new Set(Object.values(BINLOG_FEATURES))];
+
+/** Returns the newest event format that a feature version allows. Logs that record no format have format 1. */
+export function eventFormatAt(version: number): number {
+  return EVENT_FORMAT_VERSIONS.findLastIndex((first) => first <= version) + 2;
+}
+
+export const NEWEST_EVENT_FORMAT: number = eventFormatAt(NEWEST_FEATURE_VERSION);
+
+/** Returns whether a binlog in this event format has the feature. Undefined stands for format 1. */
+export function formatHas(eventFormat: number | undefined, feature: BinlogFeature): boolean {
+  return (eventFormat ?? 1) >= EVENT_FORMAT_VERSIONS.indexOf(BINLOG_FEATURES[feature]) + 2;
+}
 
 export interface ActiveFeatures {
   has(feature: Feature): boolean;

@@ -121,11 +121,15 @@ export { ExpectedError } from './expected-error.ts';
 export {
   type ActiveFeatures,
   BASELINE_FEATURE_VERSION,
+  type BinlogFeature,
   commonVersion,
+  eventFormatAt,
   FEATURES,
   type Feature,
   featuresAt,
+  formatHas,
   hasFeature,
+  NEWEST_EVENT_FORMAT,
   NEWEST_FEATURE_VERSION,
   type ProcessVersion,
   whyTooNew,
@@ -174,6 +178,7 @@ export { heapBytesFor, memoryShares } from './memory/memory-shares.ts';
 export { Metrics, type MetricValue } from './metrics.ts';
 export { readableLine } from './readable-log.ts';
 export { ResourceStack, withResource } from './resource-stack.ts';
+export { type RetiredProcess, refuseRetiredProcesses, whyRetired } from './retired-processes.ts';
 export { BatchSizer } from './scheduler/batch-sizer.ts';
 export { SchedulingGroup } from './scheduler/fair-queue.ts';
 export { withScheduler } from './scheduler/scheduler.ts';

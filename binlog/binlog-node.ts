@@ -5,6 +5,7 @@
 
 import {
   assert,
+  eventFormatAt,
   messageOf,
   NEWEST_FEATURE_VERSION,
   NO_TS,
@@ -39,7 +40,7 @@ import {
 } from '../sql/index.ts';
 import { ChangesCollectedError, type FeedStall, type Storage } from '../tikv-lite/index.ts';
 import { rotateOldFiles } from './age-rotation.ts';
-import { adoptNewestFormat, eventFormatAt } from './event-format.ts';
+import { adoptNewestFormat } from './event-format.ts';
 import type { LogFiles } from './files/log-files.ts';
 import { IncompleteLog } from './files/recover-log.ts';
 import { startMetadataCleanup } from './note-cleanup.ts';

@@ -1,22 +1,15 @@
 /** Upgrades the binlog's event format. This is allowed only when every binlog node supports the new format. */
 
-import { hasFeature, version } from '../base/index.ts';
+import { eventFormatAt, hasFeature, NEWEST_EVENT_FORMAT, version } from '../base/index.ts';
 import {
   binlogSettingsKey,
   decodeBinlogSettings,
   encodeBinlogRecord,
   inTransaction,
-  MIN_FORMAT_FOR_CASCADES,
-  NEWEST_EVENT_FORMAT,
   serverVersion,
   writesLegacyKeys,
 } from '../sql/index.ts';
 import type { Storage } from '../tikv-lite/index.ts';
-
-/** Returns the newest event format that the active feature version allows. */
-export function eventFormatAt(featureVersion: number): number {
-  return hasFeature(featureVersion, 'recorded-cascades') ? NEWEST_EVENT_FORMAT : MIN_FORMAT_FOR_CASCADES - 1;
-}
 
 /**
  * Switches to the newest event format that the active feature version allows, for all transactions that commit after this

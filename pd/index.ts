@@ -21,7 +21,7 @@ export {
 export type { PdClient } from './client/pd-client.ts';
 export type { StoreBalanceScores, TikvPdStats, TikvRegionStats, TikvStoreStats } from './client/tikv-figures.ts';
 export type { TimestampOracle } from './client/timestamp-oracle.ts';
-export { storeVersions, withFeatureVersion } from './cluster/features.ts';
+export { isRetiredStore, storeName, withFeatureVersion } from './cluster/features.ts';
 export { ZERO_TRAFFIC } from './cluster/hot-regions.ts';
 export { isJoint } from './cluster/region-info.ts';
 export {

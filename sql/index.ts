@@ -10,7 +10,7 @@ export type { FragmentRequest, NodeTransport } from './columnar/nodes/node-links
 export { withColumnarNodeList } from './columnar/nodes/node-list.ts';
 export type { NodeStatus } from './columnar/nodes/node-status.ts';
 export type { SequenceHandler, SequencerEndpoint, SequencerLink } from './coordination/ids/sequencer-link.ts';
-export { readActiveVersion } from './coordination/membership/feature-record.ts';
+export { readActiveVersion, refuseRetiredGateways } from './coordination/membership/feature-record.ts';
 export { gatewayRecords } from './coordination/membership/gateway-records.ts';
 export type { JobLease, JobLeases } from './coordination/membership/job-lease.ts';
 export { generatedKeyOf } from './execution/ddl/compatibility/generated-key.ts';
@@ -92,16 +92,7 @@ export {
   encodeBinlogRecord,
   isRowImageKey,
   MARIADB_LOG,
-  MIN_FORMAT_FOR_CASCADES,
-  MIN_FORMAT_FOR_CHANNELS,
-  MIN_FORMAT_FOR_GENERATED_KEYS,
-  MIN_FORMAT_FOR_PROGRAMS,
-  MIN_FORMAT_FOR_REPLICAS,
-  MIN_FORMAT_FOR_TIME_ZONES,
-  MIN_FORMAT_FOR_WRITTEN_COLUMNS,
-  MIN_MYSQL_IDENTICAL_FORMAT,
   metadataPositionOfKey,
-  NEWEST_EVENT_FORMAT,
   type QueryMetadataRecord,
   type RecoveredRowsRecord,
   type SecondaryBinlog,

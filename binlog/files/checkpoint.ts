@@ -5,9 +5,9 @@
  */
 
 import { crc32 } from 'node:zlib';
-import { type Disk, physicalMsOf, type Ts, tryOr } from '../../base/index.ts';
+import { type Disk, formatHas, physicalMsOf, type Ts, tryOr } from '../../base/index.ts';
 import { GtidSet } from '../../engine/index.ts';
-import { type BinlogSettings, MIN_FORMAT_FOR_CASCADES } from '../../sql/index.ts';
+import type { BinlogSettings } from '../../sql/index.ts';
 import { DamagedLog } from '../format/event-reader.ts';
 import type { DependencyState } from './dependencies.ts';
 
@@ -51,7 +51,7 @@ interface StoredCheckpoint extends Omit<Checkpoint, StringEncodedField>, Readonl
 export function writeCheckpoint(disk: Disk, directory: string, checkpoint: Checkpoint): Promise<void> {
   const { startTs, ts, nextNumber, foreign, settings } = checkpoint;
   const stored: StoredCheckpoint = {
-    format: (settings.eventFormat ?? 1) >= MIN_FORMAT_FOR_CASCADES ? FORMAT : BASELINE_FORMAT,
+    format: formatHas(settings.eventFormat, 'recorded-cascades') ? FORMAT : BASELINE_FORMAT,
     ...checkpoint,
     startTs: String(startTs),
     ts: String(ts),

@@ -5,14 +5,16 @@
 
 import {
   BASELINE_FEATURE_VERSION,
+  formatHas,
   type Key,
   type KeyRange,
   keyOf,
   keyToBytes,
+  NEWEST_EVENT_FORMAT,
   NEWEST_FEATURE_VERSION,
   prefixRange,
 } from '../../base/index.ts';
-import { MIN_FORMAT_FOR_CHANNELS, NEWEST_EVENT_FORMAT, scanLatest } from '../../sql/index.ts';
+import { scanLatest } from '../../sql/index.ts';
 import type { Storage } from '../../tikv-lite/index.ts';
 
 const PREFIX = 'mshoal:binlog:node:';
@@ -40,7 +42,7 @@ function versionOf(value: Buffer): number {
   const text = value.toString();
   if (!text.startsWith('{')) return 0;
   const { eventFormat, featureVersion } = JSON.parse(text) as NodeRecord;
-  return featureVersion ?? (eventFormat >= MIN_FORMAT_FOR_CHANNELS ? BASELINE_FEATURE_VERSION : 0);
+  return featureVersion ?? (formatHas(eventFormat, 'logged-channels') ? BASELINE_FEATURE_VERSION : 0);
 }
 
 interface NodeRecord {

@@ -3,7 +3,7 @@
  * meaning depends. Like MySQL, it regenerates some statements so that their text is self-contained.
  */
 
-import { type Ts, tryOr } from '../../base/index.ts';
+import { formatHas, type Ts, tryOr } from '../../base/index.ts';
 import {
   type AlterTable,
   type ColumnDefinition,
@@ -16,9 +16,6 @@ import {
 import {
   type BinlogMetadataRecord,
   type DdlJob,
-  MIN_FORMAT_FOR_PROGRAMS,
-  MIN_FORMAT_FOR_TIME_ZONES,
-  MIN_MYSQL_IDENTICAL_FORMAT,
   parseSqlMode,
   type QueryMetadataRecord,
   READS_TEMPORARY_TABLES_FLAG,
@@ -98,7 +95,7 @@ export function ddlEvent(context: DdlContext, commitTs: Ts): DdlEvent {
   if (statement?.kind === 'alter-table' && hasOnlyExtensions(statement))
     return { event: undefined, renaming: undefined };
   // CREATE TABLE … SELECT on an existing table does nothing and is not logged.
-  const isExact = context.eventFormat >= MIN_MYSQL_IDENTICAL_FORMAT;
+  const isExact = formatHas(context.eventFormat, 'mysql-events');
   const isIdle = isExact && !context.hasChanged && statement?.kind === 'create-table';
   if (isIdle && statement.as !== undefined) return { event: undefined, renaming: undefined };
   const renamed = statement?.kind === 'alter-table' ? renamingOf(statement, database) : undefined;
@@ -120,7 +117,7 @@ export function ddlEvent(context: DdlContext, commitTs: Ts): DdlEvent {
   };
   const formed = isExact ? matchMysqlExactly(event, statement, context) : event;
   return {
-    event: context.eventFormat >= MIN_FORMAT_FOR_TIME_ZONES ? withReplayHints(formed, statement, job) : formed,
+    event: formatHas(context.eventFormat, 'logged-time-zones') ? withReplayHints(formed, statement, job) : formed,
     renaming: renamed,
   };
 }
@@ -147,7 +144,7 @@ function addsFullText(statement: Statement | undefined, { text }: QueryEvent): b
 
 /** Returns whether the statement is about a stored program, for which older formats have no special handling. */
 function isLegacyStoredProgramDdl({ kind }: Statement, { eventFormat }: DdlEventOptions): boolean {
-  return eventFormat < MIN_FORMAT_FOR_PROGRAMS && /^(?:create|alter|drop)-program$/.test(kind);
+  return !formatHas(eventFormat, 'logged-programs') && /^(?:create|alter|drop)-program$/.test(kind);
 }
 
 /** Adjusts the event to match MySQL 9.7 exactly. */

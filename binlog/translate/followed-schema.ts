@@ -5,15 +5,13 @@
  */
 
 import { createHash } from 'node:crypto';
-import { type Host, isHeapTight, memoized } from '../../base/index.ts';
+import { eventFormatAt, FEATURES, formatHas, type Host, isHeapTight, memoized } from '../../base/index.ts';
 import { type ForeignKeyInfo, isCascading, physicalIds, type TableInfo, valueFormatterOf } from '../../engine/index.ts';
 import {
   type CatalogDatabase,
   decodeDatabase,
   decodeTable,
   generatedKeyOf,
-  MIN_FORMAT_FOR_GENERATED_KEYS,
-  MIN_FORMAT_FOR_REPLICAS,
   parseSchemaKey,
   type SchemaKey,
 } from '../../sql/index.ts';
@@ -125,7 +123,7 @@ export class TrackedTable {
 }
 
 /**
- * Formats before `MIN_FORMAT_FOR_REPLICAS` took the text of the value that older rows have in an added JSON column for the value itself.
+ * Formats without 'normalized-statements' took the text of the value that older rows have in an added JSON column for the value itself.
  * The image is wrong, but every node has to write the same bytes until the format changes.
  */
 function withoutJsonDefaults(table: TableInfo): TableInfo {
@@ -225,7 +223,7 @@ export class TrackedSchema {
   /** If true, tables are described with MariaDB's types. */
   readonly isForMariaDb: boolean;
 
-  #eventFormat = MIN_FORMAT_FOR_REPLICAS;
+  #eventFormat = eventFormatAt(FEATURES['normalized-statements']);
 
   constructor(databases: Iterable<CatalogDatabase>, isForMariaDb = false) {
     this.isForMariaDb = isForMariaDb;
@@ -307,11 +305,11 @@ export class TrackedSchema {
   }
 
   get hasJsonDefaults(): boolean {
-    return this.#eventFormat >= MIN_FORMAT_FOR_REPLICAS;
+    return formatHas(this.#eventFormat, 'normalized-statements');
   }
 
   get flagsGeneratedKeys(): boolean {
-    return this.#eventFormat >= MIN_FORMAT_FOR_GENERATED_KEYS && !this.isForMariaDb;
+    return formatHas(this.#eventFormat, 'logged-generated-keys') && !this.isForMariaDb;
   }
 
   /** Sets the event format for the tables that are looked up from now on. */

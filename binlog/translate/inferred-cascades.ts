@@ -1,5 +1,5 @@
 /**
- * Guesses which rows events result from foreign key actions, for the event formats before `MIN_FORMAT_FOR_CASCADES`. The guess is
+ * Guesses which rows events result from foreign key actions, for the event formats without 'recorded-cascades'. The guess is
  * wrong for some self-references and cycles. It must not be improved, because all nodes have to write the same bytes for
  * a commit in those formats.
  */

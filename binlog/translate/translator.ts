@@ -7,6 +7,7 @@
  */
 
 import {
+  formatHas,
   type Host,
   type Key,
   physicalMsOf,
@@ -31,11 +32,6 @@ import {
   decodeBinlogStart,
   decodeRecord,
   hasTimeZoneDependentRules,
-  MIN_FORMAT_FOR_CASCADES,
-  MIN_FORMAT_FOR_REPLICAS,
-  MIN_FORMAT_FOR_TIME_ZONES,
-  MIN_FORMAT_FOR_WRITTEN_COLUMNS,
-  MIN_MYSQL_IDENTICAL_FORMAT,
   type SecondaryBinlog,
   type SessionSettings,
   settingsIdOfKey,
@@ -239,7 +235,7 @@ class TranslationState {
 
   /** Returns whether the event format matches MySQL 9.7 exactly, which older formats do not. */
   #matchesMysqlExactly(): boolean {
-    return this.#eventFormat >= MIN_MYSQL_IDENTICAL_FORMAT;
+    return formatHas(this.#eventFormat, 'mysql-events');
   }
 
   #origin(): EventOrigin {
@@ -269,11 +265,11 @@ class TranslationState {
       origin: this.#origin(),
       metadata: this.settings.rowMetadata,
       isExact: this.#matchesMysqlExactly(),
-      knowsUniqueKeys: this.#eventFormat >= MIN_FORMAT_FOR_WRITTEN_COLUMNS,
+      knowsUniqueKeys: formatHas(this.#eventFormat, 'written-columns'),
       hasRecordedCascades:
-        this.#eventFormat >= MIN_FORMAT_FOR_CASCADES &&
+        formatHas(this.#eventFormat, 'recorded-cascades') &&
         (this.#xaBranch === undefined || this.#xaBranch.recordsCascades === true),
-      keepsRowsApart: this.#eventFormat >= MIN_FORMAT_FOR_CASCADES,
+      keepsRowsApart: formatHas(this.#eventFormat, 'recorded-cascades'),
       frameOf: (order) => this.#frameOf(order, branch()),
     });
   }
@@ -323,7 +319,7 @@ class TranslationState {
     if (note.kind === 'begin') this.#session ??= this.#context.sessions.statusVariablesFor(note.settings);
     if (note.kind === 'xa') this.#xaBranch = note;
     if (note.kind === 'cascade') this.#lastCascadedWriteNumber = note.lastOrder;
-    if (note.kind === 'zone' && this.#eventFormat >= MIN_FORMAT_FOR_TIME_ZONES) this.#timeZone = note.name;
+    if (note.kind === 'zone' && formatHas(this.#eventFormat, 'logged-time-zones')) this.#timeZone = note.name;
     if (this.isUnlogged) return;
     if (note.kind === 'definition' || note.kind === 'rows') this.steps.push(note);
     if (note.kind === 'statement') {
@@ -375,7 +371,7 @@ class TranslationState {
     const isNew = this.definitions.some(({ definition: own, value, isKnown }) => {
       return own.kind === 'table' && own.id === id && value !== undefined && !isKnown;
     });
-    if (!isNew || this.#eventFormat < MIN_FORMAT_FOR_WRITTEN_COLUMNS) return undefined;
+    if (!isNew || !formatHas(this.#eventFormat, 'written-columns')) return undefined;
     this.#context.schema.apply(this.definitions);
     this.hasOwnRows = true;
     return this.logBulkLoadDdl() ? this.#context.schema.table(id) : undefined;
@@ -425,7 +421,7 @@ class TranslationState {
     if (
       this.#matchesMysqlExactly() &&
       !table.hasTransactions &&
-      (this.#xaBranch === undefined || this.#eventFormat >= MIN_FORMAT_FOR_REPLICAS)
+      (this.#xaBranch === undefined || formatHas(this.#eventFormat, 'normalized-statements'))
     ) {
       // A replica could not roll these rows back.
       if (this.#xaBranch?.isRolledBack !== true) this.#addNonTransactional(order, table, change);
@@ -437,8 +433,7 @@ class TranslationState {
   }
 
   #settingsOf({ locked, given = {}, inserts = false, ...rest }: MetadataRecord<'statement'>): StatementSettings {
-    const written =
-      this.#eventFormat >= MIN_FORMAT_FOR_WRITTEN_COLUMNS ? new WrittenColumns(given, inserts) : undefined;
+    const written = formatHas(this.#eventFormat, 'written-columns') ? new WrittenColumns(given, inserts) : undefined;
     const note = { ...rest, written };
     if (locked === undefined) return note;
     const tables = locked.flatMap((id) => this.#context.schema.table(id) ?? []);
@@ -451,7 +446,7 @@ class TranslationState {
       this.#finishNonTransactional();
       const events = this.#newEvents(new EventBuffer(), () => undefined);
       // A replica refuses a statement that maps tables with and without transactions (1785).
-      const mapped = this.#eventFormat >= MIN_FORMAT_FOR_REPLICAS ? { tables: undefined } : {};
+      const mapped = formatHas(this.#eventFormat, 'normalized-statements') ? { tables: undefined } : {};
       if (this.#settings !== undefined)
         events.setStatementSettings(this.#settings.order, { ...this.#settingsOf(this.#settings.note), ...mapped });
       events.timeZone = this.#timeZone;
@@ -490,7 +485,8 @@ class TranslationState {
     const end = entry && this.#xaCompletionEntry();
     const entries = [...this.#finishedEntries, entry, ...this.#closingEntries].filter((each) => each !== undefined);
     // The GTID that the client chose can be used for only one binlog transaction.
-    const keepsGtid = (i: number): boolean => this.#eventFormat < MIN_FORMAT_FOR_REPLICAS || i === entries.length - 1;
+    const keepsGtid = (i: number): boolean =>
+      !formatHas(this.#eventFormat, 'normalized-statements') || i === entries.length - 1;
     return [...entries.map((each, i) => (keepsGtid(i) ? each : { ...each, gtid: undefined })), ...(end ? [end] : [])];
   }
 
@@ -502,7 +498,7 @@ class TranslationState {
     if (job !== undefined && !this.#hasLoggedDdlJob) {
       this.#transactionMetadata ??= transactionMetadataOf(job);
       // A replicated statement keeps its text, so it needs the time zone wherever its normalized form might.
-      const usesClock = this.#eventFormat >= MIN_FORMAT_FOR_TIME_ZONES && job.logged !== undefined;
+      const usesClock = formatHas(this.#eventFormat, 'logged-time-zones') && job.logged !== undefined;
       const formed = this.#schemaChangeEvent(job, { usesClock });
       if (!this.isUnlogged && formed !== undefined) return this.#statementEntry(formed, job);
     }
@@ -555,7 +551,7 @@ class TranslationState {
     if (this.isUnlogged) return false;
     if (this.#hasLoggedDdlJob) return true;
     const logged = this.#rewrittenDdlOf(job);
-    const logsTimeZones = this.#eventFormat >= MIN_FORMAT_FOR_TIME_ZONES;
+    const logsTimeZones = formatHas(this.#eventFormat, 'logged-time-zones');
     const table = this.#context.schema.tableNamed(job.database, job.table);
     // A replica computes the generated columns of the rows, and sql_mode affects their values.
     if (logsTimeZones && logged?.hasRows === true && table?.columns.some(({ generated }) => generated !== undefined))
@@ -573,7 +569,7 @@ class TranslationState {
   #rewrittenDdlOf(job: DdlJob | undefined): BinlogRewrite | undefined {
     // MySQL has run a replicated statement as it is. Its one GTID could not cover several normalized statements.
     if (job?.replicated !== undefined && transactionMetadataOf(job)?.gtid !== undefined) return undefined;
-    return this.#eventFormat >= MIN_FORMAT_FOR_REPLICAS ? job?.logged : undefined;
+    return formatHas(this.#eventFormat, 'normalized-statements') ? job?.logged : undefined;
   }
 
   /** Returns the table whose rows are all logged after the job's statements, under the name that those give it. */
@@ -598,7 +594,9 @@ class TranslationState {
       ...(sqlMode === undefined ? {} : { sql_mode: sqlMode }),
       // Rows of other tables may refer to the table while it lacks its final rows.
       ...(hasRows === true ? { foreign_key_checks: 0 } : {}),
-      ...(skipsForeignKeys === true && this.#eventFormat >= MIN_FORMAT_FOR_TIME_ZONES ? { foreign_key_checks: 0 } : {}),
+      ...(skipsForeignKeys === true && formatHas(this.#eventFormat, 'logged-time-zones')
+        ? { foreign_key_checks: 0 }
+        : {}),
     };
     for (const [i, text] of [...statements, ...(updates?.closing ?? [])].entries()) {
       const record = { ...job, query: text, session };

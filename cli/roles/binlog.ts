@@ -3,7 +3,7 @@
  * replicas and CDC tools. If there are several nodes, they write identical files.
  */
 
-import { ConfigError, hasFeature, Metrics, type ResourceStack } from '../../base/index.ts';
+import { Metrics, type ResourceStack } from '../../base/index.ts';
 import { type BinlogNode, openBinlogNode, type PeerBinlogNodes } from '../../binlog/index.ts';
 import {
   addBinlogService,
@@ -14,8 +14,8 @@ import {
   RemoteLog,
   startStatusPublisher,
 } from '../../binlog/remote/index.ts';
-import { ClockSkew, readActiveVersion, serverUuid as readServerUuid } from '../../sql/index.ts';
-import { openClusterClock, type Storage } from '../../tikv-lite/index.ts';
+import { ClockSkew, serverUuid as readServerUuid } from '../../sql/index.ts';
+import { openClusterClock } from '../../tikv-lite/index.ts';
 import { watchClock } from '../clock-watch.ts';
 import { addressText, lockDirectory } from '../cluster-options.ts';
 import type { ProcessContext, RunningRole } from '../run-role.ts';
@@ -45,7 +45,6 @@ export async function openBinlogComponent(
 ): Promise<BinlogComponent> {
   const { env, log } = server.process;
   const { directory, pd, storage, history } = place;
-  await checkVersions(storage);
   const serverUuid = await readServerUuid(storage, env.random);
   const isUsable = (address: string): boolean => address !== server.advertisedAddress;
   const access = { ...place, clusterId: pd.clusterId, serverUuid };
@@ -99,17 +98,4 @@ export async function openRole(parts: ProcessContext, opened: ResourceStack): Pr
   const greeting = `The binary log is ready on ${addressText(address)}: replicas connect to any SQL gateway`;
   const source = await announceBinlog(server, component, place, opened);
   return { ...(await server.serve('binlog', source, greeting, opened)), closesWithinMs: CLOSE_TIMEOUT_MS };
-}
-
-/**
- * Throws ConfigError if the cluster is newer than this release, or if a running gateway does not record the order of a
- * transaction's changes on TiKV.
- */
-async function checkVersions(storage: Storage): Promise<void> {
-  const { gateways } = await readActiveVersion(storage);
-  const old = gateways.filter((one) => !hasFeature(one.featureVersion, 'order-records')).map(({ address }) => address);
-  if (storage.isTikv !== true || old.length === 0) return;
-  throw new ConfigError(
-    `on TiKV, the binary log requires gateways of version 0.5.0 or later; upgrade ${old.join(', ')} and start this node again`,
-  );
 }

@@ -2,6 +2,7 @@
 
 import type { ResourceStack } from '../../base/index.ts';
 import { GrpcPdClient } from '../../pd/rpc/index.ts';
+import { refuseRetiredGateways } from '../../sql/index.ts';
 import {
   type ChangeFeed,
   GARBAGE_COLLECTION,
@@ -20,7 +21,7 @@ export interface ClusterConnection extends StorageAccess {
   readonly history: ClusterHistory;
 }
 
-/** Waits for as long as the cluster is unreachable. */
+/** Waits for as long as the cluster is unreachable. Throws ConfigError if it has a version that is not supported. */
 export async function connectCluster(server: RoleServer, opened: ResourceStack): Promise<ClusterConnection> {
   const { config } = server.process;
   const pd = opened.add(await GrpcPdClient.connect({ ...server.links, endpoints: pdEndpoints(config) }));
@@ -30,6 +31,7 @@ export async function connectCluster(server: RoleServer, opened: ResourceStack):
   const stores = opened.add(new GrpcStoreClient(links));
   const storage = opened.add(openClusterStorage({ ...links, stores, isTikv, gc: GARBAGE_COLLECTION }));
   await waitUntilStorageReady({ ...links, storage });
+  await refuseRetiredGateways(links, storage);
   const history = opened.add(await ClusterHistory.open({ ...links, storage }));
   return { ...links, storage, history, feed: openGrpcFeed({ ...links, storage }) };
 }

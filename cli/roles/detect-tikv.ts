@@ -5,6 +5,7 @@ import { callOnce, debugpb, kvrpcpb, RpcError } from '../../base/rpc/index.ts';
 import { PdError, type StoreDescriptor } from '../../pd/index.ts';
 import { hasShoalData, hasTidbData } from '../../sql/index.ts';
 import { hasTikvStores, TransactionError, waitUntilStorageReady } from '../../tikv-lite/index.ts';
+import { refuseRetiredStores } from '../../tikv-lite/server/index.ts';
 import { type PdAccess, withStorage } from '../cluster-clients.ts';
 
 const { V1, V1TTL } = kvrpcpb.APIVersion;
@@ -77,7 +78,10 @@ async function detectDataOwners(links: PdAccess): Promise<{ readonly isTidb: boo
  * another API version. A cluster that Shoal has already used only gets a warning, so that its data stays accessible.
  */
 export async function detectTikv(links: PdAccess): Promise<boolean> {
-  if (!(await hasTikvStores(links))) return false;
+  if (!(await hasTikvStores(links))) {
+    await refuseRetiredStores(links);
+    return false;
+  }
   links.pd.spaceTimestamps(TIMESTAMP_GAP);
   const { stores, version } = await inspectStores(links);
   warnAboutTikvVersions(stores, links.logger);

@@ -4,7 +4,13 @@
  * comparisons of TiKV versions ignore it.
  */
 
-import { BASELINE_FEATURE_VERSION, commonVersion, type ProcessVersion, type StoreId } from '../../base/index.ts';
+import {
+  BASELINE_FEATURE_VERSION,
+  commonVersion,
+  type ProcessVersion,
+  type StoreId,
+  whyRetired,
+} from '../../base/index.ts';
 import { PdError } from '../protocol/messages.ts';
 import type { StoreDescriptor } from '../protocol/meta.ts';
 
@@ -27,15 +33,29 @@ function storeFeatureVersion({ version }: StoreDescriptor): number {
   return EARLIER_STORE_VERSIONS[announced] ?? announced;
 }
 
+export function storeName({ storeId, address }: StoreDescriptor): string {
+  return `store ${storeId} at ${address}`;
+}
+
+/**
+ * Returns whether a store from before 0.8.0 has registered the descriptor. TiKV announces no version either, and neither
+ * do the descriptors of a rebuilt PD, which have no start time.
+ */
+export function isRetiredStore(store: StoreDescriptor): boolean {
+  return (
+    store.tikvBuild === undefined && store.startedAtMs > 0 && storeFeatureVersion(store) < BASELINE_FEATURE_VERSION
+  );
+}
+
 /** Returns the versions of the stores that have not been removed. */
 export function storeVersions(stores: Iterable<StoreDescriptor>): readonly ProcessVersion[] {
   return [...stores]
     .filter(({ state }) => state !== 'tombstone')
-    .map((store) => ({ process: `store ${store.storeId} at ${store.address}`, version: storeFeatureVersion(store) }));
+    .map((store) => ({ process: storeName(store), version: storeFeatureVersion(store) }));
 }
 
-export function activeVersionOf({ featureVersion, stores }: FeatureVersionState): number {
-  return featureVersion ?? Math.min(BASELINE_FEATURE_VERSION, commonVersion(storeVersions(stores.values())));
+export function activeVersionOf({ featureVersion }: FeatureVersionState): number {
+  return featureVersion ?? BASELINE_FEATURE_VERSION;
 }
 
 /** Activates `version` if it is newer than the active one, and all stores and PD `members` support it. */
@@ -51,6 +71,7 @@ export function withActiveVersion<State extends FeatureVersionState>(
 
 /** Throws PdError 'incompatible-version' if the store does not support the active version. */
 export function checkStoreVersion({ featureVersion = 0 }: FeatureVersionState, store: StoreDescriptor): void {
+  if (isRetiredStore(store)) throw new PdError('incompatible-version', whyRetired([storeName(store)]));
   const version = storeFeatureVersion(store);
   if (version >= featureVersion) return;
   throw new PdError(

@@ -54,7 +54,7 @@ export class SpatialBackfill {
       .flat()
       .map(({ database, info }) => ({ database, name: info.name }));
     if (tables.length === 0) this.#backfilledSchemaVersion = version;
-    else if (await this.#catalog.features.isActive('spatial-entries')) {
+    else {
       this.#runningBackfill = this.#backfillAll(tables).finally(() => {
         this.#runningBackfill = undefined;
       });

@@ -179,12 +179,10 @@ export class TtlScheduler {
   async #runExpiryPass(due: readonly TrackedTable[]): Promise<void> {
     if (this.#hasUntrackedTables) await this.#cleanUpUntrackedTables();
     if (due.length === 0) return;
-    // A gateway of an earlier version would ignore REMOVE TTL.
-    const isSupported = await this.#catalog.features.isActive('row-expiry');
     const whyPaused = await readTtlPauses(this.#server, this.#catalog.snapshot());
     for (const tracked of due) {
       if (this.#mustStop()) return;
-      if (!isSupported || whyPaused(tracked.table.database, tracked.table.info.name) !== undefined) {
+      if (whyPaused(tracked.table.database, tracked.table.info.name) !== undefined) {
         tracked.nextCheckMs = this.#nowMs + RETRY_MS;
         continue;
       }

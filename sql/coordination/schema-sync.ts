@@ -16,7 +16,6 @@
 import {
   composeTs,
   type Env,
-  hasFeature,
   type Logger,
   NEWEST_FEATURE_VERSION,
   NO_TS,
@@ -393,16 +392,9 @@ export class SchemaSync implements ClusterWideLocks {
     return this.#otherGatewayLocks.hasOlderRival(lock);
   }
 
-  async outdatedGateways(): Promise<readonly string[]> {
-    return (await this.gateways())
-      .filter(({ featureVersion }) => !hasFeature(featureVersion, 'shared-locks'))
-      .map(({ address }) => address);
-  }
-
-  /** Resolves when all other gateways that enforce locks have acknowledged this one. Rejects with 1205 on timeout. */
+  /** Resolves when all other gateways have acknowledged this one. Rejects with 1205 on timeout. */
   waitForLockAcknowledgements(name: string, untilMs: number, keepWaiting: () => void): Promise<void> {
-    const isDone = ({ acknowledged, featureVersion }: GatewayRecord): boolean =>
-      !hasFeature(featureVersion, 'shared-locks') || acknowledged.includes(name);
+    const isDone = ({ acknowledged }: GatewayRecord): boolean => acknowledged.includes(name);
     return this.waitForOtherGateways(isDone, untilMs, () => {
       if (!this.#locks.some((lock) => lock.name === name)) throw locksLostError();
       keepWaiting();
@@ -598,7 +590,6 @@ export class SchemaSync implements ClusterWideLocks {
     if (this.#accountsVersion !== undefined) this.#accountsVersion = records.accountsVersion;
     this.#polledSchemaVersion = records.schemaVersion;
     this.settings.notePolled(records);
-    this.#storage.notices?.setAllWritersPublish(this.features.has('change-notices'));
     if (records.schemaVersion !== host.snapshot().version || records.claims.length > 0) this.#pollQuickly();
     if (records.schemaVersion !== host.snapshot().version) await host.reload();
     this.#yieldingClaimIds = records.claims.filter(({ mustYield }) => mustYield).map(({ claimId }) => claimId);

@@ -2,15 +2,9 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Key, NEWEST_FEATURE_VERSION } from '../../base/index.ts';
+import { type Key, NEWEST_EVENT_FORMAT, NEWEST_FEATURE_VERSION } from '../../base/index.ts';
 import { adoptNewestFormat } from '../../binlog/index.ts';
-import {
-  binlogSettingsKey,
-  decodeBinlogSettings,
-  encodeBinlogRecord,
-  inTransaction,
-  NEWEST_EVENT_FORMAT,
-} from '../../sql/index.ts';
+import { binlogSettingsKey, decodeBinlogSettings, encodeBinlogRecord, inTransaction } from '../../sql/index.ts';
 import { openMemoryStore } from '../sql/support/memory-store.ts';
 
 test('a cluster that must stay compatible with Shoal 0.8.0 keeps writing version 7 of the binlog event format', async (t) => {

@@ -6,8 +6,11 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import {
   BASELINE_FEATURE_VERSION as BASELINE,
+  type BinlogFeature,
   type Env,
+  eventFormatAt,
   FEATURES,
+  formatHas,
   NEWEST_FEATURE_VERSION as NEWEST,
   realEnv,
   type StoreId,
@@ -18,6 +21,9 @@ import type { Message } from '../../raft/index.ts';
 import { ClusterFeatures } from '../../tikv-lite/client/cluster-features.ts';
 import { openStandaloneStore } from '../../tikv-lite/index.ts';
 import { singleReplicaRegion } from '../../tikv-lite/raftstore/open-store.ts';
+import { noTransport } from '../../tikv-lite/raftstore/transport.ts';
+import { refuseRetiredStores } from '../../tikv-lite/server/retired-stores.ts';
+import { openStoreNode } from '../../tikv-lite/server/store-node.ts';
 import { aStore } from '../pd/support/fixtures.ts';
 import { SimulatedWorld } from '../simulation/env/index.ts';
 import { unpackDirectory } from '../support/packed-directory.ts';
@@ -26,6 +32,8 @@ import { unpackDirectory } from '../support/packed-directory.ts';
 const OLD_STORE = '8.5.0+shoal.4';
 const NEW_STORE = withFeatureVersion('8.5.0', NEWEST);
 const ACTIVATE = { kind: 'activate-features', version: NEWEST } as const;
+
+const JOINING_STORE = { directory: '/store', address: 'new:20160', transport: { ...noTransport } };
 
 function store(storeId: number, version: string): StoreDescriptor {
   return { ...aStore(storeId as StoreId), version };
@@ -36,12 +44,54 @@ async function readJson(world: SimulatedWorld, { disk }: Env, path: string): Pro
   return JSON.parse(Buffer.from(bytes ?? []).toString()) as Record<string, unknown>;
 }
 
-test('the table of feature versions is ordered and has no gaps', () => {
-  const versions = [...new Set<number>(Object.values(FEATURES))];
+test('the table of feature versions has no gaps above the baseline', () => {
+  const versions = [...new Set<number>(Object.values(FEATURES))].filter((version) => version > BASELINE);
   assert.deepEqual(
-    versions,
-    Array.from({ length: NEWEST }, (_, i) => i + 1),
+    versions.sort((a, b) => a - b),
+    Array.from({ length: NEWEST - BASELINE }, (_, i) => BASELINE + i + 1),
   );
+});
+
+test('the event formats that follow from the table are those that released binlogs have stored', () => {
+  const firstFormats = {
+    'mysql-events': 2,
+    'logged-programs': 3,
+    'logged-partitions': 4,
+    'written-columns': 5,
+    'normalized-statements': 6,
+    'logged-channels': 7,
+    'logged-recovery': 7,
+    'tagged-gtids': 8,
+    'recorded-cascades': 8,
+    'logged-generated-keys': 8,
+    'logged-time-zones': 8,
+  } satisfies Record<BinlogFeature, number>;
+  for (const [feature, format] of Object.entries(firstFormats) as [BinlogFeature, number][])
+    assert.deepEqual([formatHas(format - 1, feature), formatHas(format, feature)], [false, true], feature);
+  assert.deepEqual([0, BASELINE, BASELINE + 1, NEWEST].map(eventFormatAt), [1, 7, 8, 8]);
+});
+
+test('a store from before 0.8.0 cannot register, and a process starts beside its record only if it has stopped', async () => {
+  const world = new SimulatedWorld(1);
+  const env = world.machine('pd');
+  const driver = await world.settle(PlacementDriver.open({ env, directory: '/pd' }));
+  const pd = localPdClient(driver);
+  const retired = { ...store(1, '8.5.0+shoal.3'), startedAtMs: 1 };
+  const message = /\(store 1 at store-1:20160\); either stop every process .* 0\.8\.0 to 0\.18\.0 first/;
+  // This stands for the state that an earlier PD has left.
+  await world.settle(driver.bootstrap(retired, singleReplicaRegion(1 as StoreId)));
+  for (const version of ['8.5.0', retired.version])
+    await assert.rejects(world.settle(pd.putStore({ ...retired, version })), { kind: 'incompatible-version', message });
+  await world.settle(pd.putStore({ ...store(2, OLD_STORE), startedAtMs: 1 }));
+
+  await world.settle(refuseRetiredStores({ pd, timers: env.timers }));
+  const joining = openStoreNode(world.machine('store'), { ...JOINING_STORE, pd });
+  const refused = assert.rejects(joining, { name: 'ConfigError', message });
+  await world.run(9000);
+  const counts = { regionCount: 1, leaderCount: 1, sendingSnapshots: 0, receivingSnapshots: 0 };
+  driver.storeHeartbeat({ ...retired, ...counts, capacityBytes: 2, availableBytes: 1, usedBytes: 1, isBusy: false });
+  await world.settle(refused);
+  await world.settle(driver.close());
 });
 
 test('PD enables the features of a new version only when all stores support them, and then refuses older stores', async () => {
@@ -55,12 +105,13 @@ test('PD enables the features of a new version only when all stores support them
 
   await world.settle(driver.putStore(store(1, NEW_STORE)));
   const client = new ClusterFeatures(localPdClient(driver));
-  assert.equal(await world.settle(client.isActive('stored-feature-version')), false);
-  assert.equal(client.has('ingest'), true);
+  await world.settle(client.refresh());
+  assert.equal(client.has('stored-feature-version'), false);
   assert.equal((await readJson(world, env, '/pd/cluster'))['format'], 1);
 
   assert.equal((await world.settle(driver.admin.ask(ACTIVATE))).activeVersion, NEWEST);
-  assert.equal(await world.settle(client.isActive('stored-feature-version')), true);
+  await world.settle(client.refresh());
+  assert.equal(client.has('stored-feature-version'), true);
   assert.equal((await readJson(world, env, '/pd/cluster'))['format'], 3);
   await world.settle(driver.close());
   driver = await open();

@@ -14,7 +14,7 @@ import {
   PADDED_BOUNDS_FORMAT,
   PARTIAL_BACKUP_FORMAT as PARTIAL_BACKUP,
 } from '../../backup/layout.ts';
-import { NEWEST_FEATURE_VERSION, version } from '../../base/index.ts';
+import { NEWEST_EVENT_FORMAT, NEWEST_FEATURE_VERSION, version } from '../../base/index.ts';
 import { FORMAT as BINLOG_VERDICTS } from '../../binlog/compare/stored-verdicts.ts';
 import { FORMAT as BINLOG_CHECKPOINT } from '../../binlog/files/checkpoint.ts';
 import { FORMAT as NODE_RECORD } from '../../cli/node/node-directory.ts';
@@ -25,7 +25,6 @@ import { FORMAT as PD_MEMBERS } from '../../pd/replica/open-member.ts';
 import { MOVED_MARKER_FORMAT as PD_DIRECTORY, FORMAT as PD_STATE } from '../../pd/state/durable-state.ts';
 import { VECTOR_INDEX_FORMAT } from '../../sql/columnar/storage/vector-index/index-format.ts';
 import { FORMAT as COLUMNAR_REPLICA_FILES } from '../../sql/columnar/worker/manifest.ts';
-import { NEWEST_EVENT_FORMAT as BINLOG_EVENTS } from '../../sql/schema/catalog/binlog-records.ts';
 import { FORMAT as XA_RECORDS } from '../../sql/schema/catalog/xa-records.ts';
 import { FORMAT as TABLE_STATISTICS } from '../../sql/schema/statistics/collected-table.ts';
 import { FORMAT as PLAN_BINDINGS } from '../../sql/session/plan-bindings/binding-store.ts';
@@ -48,7 +47,7 @@ const FORMATS = {
   'PD state': PD_STATE,
   'PD directory': PD_DIRECTORY,
   'PD members': PD_MEMBERS,
-  'Binlog events': BINLOG_EVENTS,
+  'Binlog events': NEWEST_EVENT_FORMAT,
   'Binlog checkpoint': BINLOG_CHECKPOINT,
   'Binlog verdicts': BINLOG_VERDICTS,
   Backup: BACKUP,

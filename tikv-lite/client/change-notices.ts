@@ -4,7 +4,7 @@
  *
  * Notices only shorten delays, and correctness never depends on them. One is lost if its writer dies right after the
  * commit, so every task still polls at a long interval. Tasks poll at their short interval while PD is unreachable or
- * has no notices (TiKV's PD, or an earlier version), and while some writer is too old to publish them.
+ * has no notices (TiKV's PD).
  */
 
 import { PeriodicTask, type Timers, type ValueOrPromise } from '../../base/index.ts';
@@ -39,7 +39,6 @@ export class ChangeNotices {
   readonly #unpublished = new Set<NoticeTopic>();
   /** Undefined unless the last long poll succeeded. */
   #cursor: NotificationCursor | undefined;
-  #allWritersSendNotices = false;
 
   constructor(pd: PdAdmin, timers: Timers) {
     this.#pd = pd;
@@ -65,14 +64,7 @@ export class ChangeNotices {
 
   /** True if changes are announced, so that tasks need not poll. */
   get isLive(): boolean {
-    return this.#cursor !== undefined && this.#allWritersSendNotices;
-  }
-
-  /** Records whether every gateway is of a version that publishes notices. Until then, that is not assumed. */
-  setAllWritersPublish(isSo: boolean): void {
-    const wasLive = this.isLive;
-    this.#allWritersSendNotices = isSo;
-    if (this.isLive !== wasLive) this.#notify(null);
+    return this.#cursor !== undefined;
   }
 
   /** Announces a committed change in the background. Topics that are published close together share a request. */

@@ -46,16 +46,14 @@ export interface ClientContext {
   readonly pushdown: PushdownCounts;
   /** Transactions commit the order of their changes for the binlog (`order-records.ts`). */
   readonly recordsOrder: boolean;
-  /** Returns whether all stores are known to have range locks. */
-  readonly hasRangeLocks: () => boolean;
-  /** Returns whether all stores are known to serve `scanRanges`. */
-  readonly scansRanges: () => boolean;
-  /** Returns whether all stores replicate values above `MAX_REMOTE_VALUE_BYTES`. Throws TransactionError. */
-  readonly hasLargeValues: () => ValueOrPromise<boolean>;
-  /** Returns whether bulk writes are ingested. In a cluster, all stores must be known to support that. */
-  readonly ingests: () => boolean;
-  /** See `PreparedTransactions.isSupported`. */
-  readonly keepsPreparedLocks: () => ValueOrPromise<boolean>;
+  /** The stores have range locks. Without them, ranges are only validated at the commit. */
+  readonly hasRangeLocks: boolean;
+  /** The stores serve `scanRanges`. */
+  readonly scansRanges: boolean;
+  /** The stores replicate values above `MAX_REMOTE_VALUE_BYTES`. */
+  readonly hasLargeValues: boolean;
+  /** Bulk writes are ingested. */
+  readonly ingests: boolean;
   /** Returns the TTL for the primary lock of a prepared transaction. */
   readonly preparedTtlMs: () => number;
   readonly oracle: TimestampOracle;

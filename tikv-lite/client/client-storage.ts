@@ -68,11 +68,10 @@ export class ClientStorage implements Storage {
       isTikv: false,
       pushdown: { evaluated: 0, fallback: 0 },
       recordsOrder: false,
-      scansRanges: () => false,
-      hasLargeValues: () => true,
-      ingests: () => router.hasShortcuts === true,
-      hasRangeLocks: () => true,
-      keepsPreparedLocks: () => true,
+      scansRanges: false,
+      hasLargeValues: true,
+      ingests: router.hasShortcuts === true,
+      hasRangeLocks: true,
       preparedTtlMs: () => NEVER_EXPIRES,
       resolver: new LockResolver(given),
       background: new BackgroundWork(),
@@ -133,7 +132,7 @@ export class ClientStorage implements Storage {
   }
 
   beginBulkWrite(ts: Ts, options: BulkWriteOptions = {}): BulkWrite {
-    if (!this.context.ingests()) return new TransactionalBulkWrite(this, ts, options);
+    if (!this.context.ingests) return new TransactionalBulkWrite(this, ts, options);
     return new IngestedBulkWrite(this.context, ts, options.commitBound);
   }
 

@@ -110,11 +110,10 @@ export class ClusterStorage extends ClientStorage {
         () => options.stores.sendKeepAlive?.() === true,
         node && COLOCATED_LOCK_TTL_MS,
       ),
-      hasRangeLocks: () => features.has('range-locks'),
-      scansRanges: () => features.has('multi-range-scans'),
-      hasLargeValues: () => !isTikv && features.isActive('large-values'),
-      ingests: () => !isTikv && features.has('ingest'),
-      keepsPreparedLocks: () => isTikv || features.isActive('durable-xa'),
+      hasRangeLocks: !isTikv,
+      scansRanges: !isTikv,
+      hasLargeValues: !isTikv,
+      ingests: !isTikv,
       preparedTtlMs: () => (isTikv || features.has('prepared-priority') ? NEVER_EXPIRES : MAX_TTL_MS),
     });
     this.regions = regions;

@@ -56,12 +56,10 @@ export async function lockedRanges({ timers }: ClientContext, mutations: Mutatio
 }
 
 export class ClientPreparedTransactions implements PreparedTransactions {
-  readonly isSupported: () => ValueOrPromise<boolean>;
   readonly #context: ClientContext;
 
   constructor(context: ClientContext) {
     this.#context = context;
-    this.isSupported = context.keepsPreparedLocks;
   }
 
   async commit(locks: PreparedLocks, lastWrite?: KvPair): Promise<Ts> {

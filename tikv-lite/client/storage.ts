@@ -39,8 +39,8 @@ import type { ClusterTime } from './cluster-time.ts';
 /** The largest value: enough for a row that fills a packet of MySQL's default size. */
 export const MAX_VALUE_BYTES = 68 * 1024 * 1024;
 /**
- * The largest value that TiKV and stores of earlier versions accept: TiDB's and client-go's txn-entry-size-limit. It
- * fits into their log entries together with its lock.
+ * The largest value that TiKV accepts: TiDB's and client-go's txn-entry-size-limit. It
+ * fits into its log entries together with its lock.
  */
 export const MAX_REMOTE_VALUE_BYTES = 6 * 1024 * 1024;
 
@@ -118,8 +118,6 @@ export interface PreparedLocks {
 
 /** Finishes transactions after `Transaction.prepare`. Every call is idempotent, and throws TransactionError. */
 export interface PreparedTransactions {
-  /** Returns false while a store of an earlier version could roll a prepared transaction back. */
-  isSupported(): ValueOrPromise<boolean>;
   /**
    * Commits the primary key. `lastWrite` becomes part of the transaction, and must be the same in every call. Returns
    * the commit_ts, or NO_TS if the transaction was rolled back or its commit has been garbage-collected.
@@ -211,10 +209,7 @@ export interface TransactionOptions {
    * transaction's.
    */
   readonly behind?: readonly Transaction[] | undefined;
-  /**
-   * The features that all processes which use the same keys support. Without 'range-locks', ranges are only validated at
-   * the commit. The default is the baseline version.
-   */
+  /** The features that all processes which use the same keys support. The default is the baseline version. */
   readonly features?: ActiveFeatures | undefined;
   /** How long `flushWriteIntents` and the commit of a large transaction wait for range locks. The default is 50 seconds. */
   readonly lockWaitTimeoutMs?: (() => number) | undefined;

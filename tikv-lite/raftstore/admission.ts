@@ -7,8 +7,7 @@ import type { Region } from '../../pd/index.ts';
 import type { KvEngine, KvEngineState } from '../kv/kv-engine.ts';
 import type { RegionCommand } from './command-codec.ts';
 import type { FlowControl, ProposalLoad, ProposalRejection } from './flow-control.ts';
-import type { LargeEntrySupport } from './large-entries.ts';
-import { MAX_ENTRY_BYTES, MAX_LARGE_ENTRY_BYTES, MIN_BUSY_BACKOFF_MS, TICK_MS } from './limits.ts';
+import { MAX_LARGE_ENTRY_BYTES, TICK_MS } from './limits.ts';
 import type { RaftLog } from './log/raft-log.ts';
 import type { StoreHealth } from './store-health.ts';
 
@@ -37,10 +36,8 @@ export interface AdmissionDependencies {
 
 export class ProposalAdmission {
   readonly #dependencies: AdmissionDependencies;
-  readonly #largeEntries: LargeEntrySupport;
 
-  constructor(parts: AdmissionDependencies, largeEntries: LargeEntrySupport = () => false) {
-    this.#largeEntries = largeEntries;
+  constructor(parts: AdmissionDependencies) {
     this.#dependencies = parts;
   }
 
@@ -55,8 +52,10 @@ export class ProposalAdmission {
     if (failure !== undefined) return { kind: 'store-failed', message: failure };
     if (this.#dependencies.isClosed()) return { kind: 'store-failed', message: 'the store is closing' };
     if (this.#dependencies.engine.state === 'damaged') return { kind: 'store-failed', message: DAMAGED_ENGINE_MESSAGE };
-    const tooLarge = this.#entrySizeRejection(entryBytes);
-    if (tooLarge !== undefined) return tooLarge;
+    if (entryBytes > MAX_LARGE_ENTRY_BYTES) {
+      const message = `a proposal of ${entryBytes} bytes; the limit is ${MAX_LARGE_ENTRY_BYTES}`;
+      return { kind: 'raft-entry-too-large', message };
+    }
     const full = this.#dependencies.loop.spaceProblem ?? this.#dependencies.health.fullFollowersProblem(region);
     const isHelp =
       freesSpace(command, this.#dependencies.engine.state) && entryBytes <= this.#dependencies.log.availableBytes / 8;
@@ -73,31 +72,5 @@ export class ProposalAdmission {
     if (state === 'reopening') return { kind: 'server-is-busy', message: 'the engine is being reopened' };
     if (state === 'damaged') return { kind: 'store-failed', message: DAMAGED_ENGINE_MESSAGE };
     return { kind: 'store-failed', message: this.#dependencies.loop.failure ?? 'the store is closed' };
-  }
-
-  /**
-   * Returns the size of the largest entry that the store may accept. If the support for large ones is not known yet, it
-   * starts the lookup and assumes it.
-   */
-  maxEntryBytes(): number {
-    return this.#largeEntries() === false ? this.#ordinaryEntryLimitBytes() : MAX_LARGE_ENTRY_BYTES;
-  }
-
-  /** Returns why an entry of this size cannot be proposed. */
-  #entrySizeRejection(entryBytes: number): ProposalRejection | undefined {
-    if (entryBytes <= this.#ordinaryEntryLimitBytes()) return undefined;
-    const isSupported = this.#largeEntries();
-    if (isSupported === undefined) {
-      const message = 'checking whether all stores accept large raft entries';
-      return { kind: 'server-is-busy', message, details: { backOffMs: MIN_BUSY_BACKOFF_MS } };
-    }
-    const limit = isSupported ? MAX_LARGE_ENTRY_BYTES : this.#ordinaryEntryLimitBytes();
-    if (entryBytes <= limit) return undefined;
-    return { kind: 'raft-entry-too-large', message: `a proposal of ${entryBytes} bytes; the limit is ${limit}` };
-  }
-
-  /** Returns the size up to which every store accepts an entry. */
-  #ordinaryEntryLimitBytes(): number {
-    return Math.min(MAX_ENTRY_BYTES, this.#dependencies.log.maxEntryBytes);
   }
 }

@@ -36,7 +36,6 @@ import { checkpointItems, type RegionCheckpoint } from './checkpoint.ts';
 import { engineRangesOf } from './clear-data.ts';
 import { readDivergedPeers } from './consistency/diverged-replicas.ts';
 import { type InspectedFiles, inspectDirectory } from './inspect-directory.ts';
-import type { LargeEntrySupport } from './large-entries.ts';
 import { CACHE_WARMUP_PAIRS, DEFAULT_CACHE_BYTES, DEFAULT_SEGMENT_BYTES, MIN_SEGMENT_BYTES } from './limits.ts';
 import type { LogItem } from './log/log-items.ts';
 import type { RaftLog, RaftLogOptions } from './log/raft-log.ts';
@@ -72,8 +71,6 @@ export interface StoreOptions {
   readonly maxProposalBytes?: number | undefined;
   readonly observers?: readonly RegionObserver[];
   readonly transport?: StoreTransport;
-  /** Without it, only a standalone store proposes large entries. */
-  readonly largeEntries?: LargeEntrySupport | undefined;
   /** The features that the store may use; by default all. */
   readonly features?: ActiveFeatures | undefined;
   readonly logger?: Logger | undefined;
@@ -212,7 +209,6 @@ async function openLockedDirectory(env: Env, options: StoreOptions, claimed: Loc
       replicas,
       divergedPeers: await readDivergedPeers(engine),
       transport: options.transport ?? noTransport,
-      largeEntries: options.transport === undefined ? () => true : options.largeEntries,
       features: options.features ?? featuresAt(NEWEST_FEATURE_VERSION),
       observers: options.observers ?? [],
       logger: options.logger,

@@ -29,7 +29,6 @@ import { ConsistencyChecker } from './consistency/consistency-checker.ts';
 import { DivergedReplicas } from './consistency/diverged-replicas.ts';
 import { FlowControl, type ProposalLoad } from './flow-control.ts';
 import { Inbox } from './inbox.ts';
-import type { LargeEntrySupport } from './large-entries.ts';
 import { MAX_EVACUATED_LEADERS } from './limits.ts';
 import type { LogItem } from './log/log-items.ts';
 import type { RaftLog } from './log/raft-log.ts';
@@ -70,7 +69,6 @@ export interface StoreDependencies {
   readonly observers: readonly RegionObserver[];
   readonly logger: Logger | undefined;
   readonly maxProposalBytes?: number | undefined;
-  readonly largeEntries?: LargeEntrySupport | undefined;
   readonly features: ActiveFeatures;
   readonly releaseLock: () => Promise<void>;
 }
@@ -152,7 +150,7 @@ export class Store implements StoreContext, PeerHost<Peer> {
     this.consistency = new ConsistencyChecker(this);
     this.diverged = new DivergedReplicas(this, parts.divergedPeers);
     this.checkpointer = new Checkpointer(this);
-    this.admission = new ProposalAdmission(this, parts.largeEntries);
+    this.admission = new ProposalAdmission(this);
     const checkpoint = hasNothingApplied(parts.replicas) ? undefined : nameOfCheckpoint(parts.replicas);
     for (const observer of parts.observers) observer.opening?.(parts.engine, checkpoint);
     for (const replica of parts.replicas) this.registry.restore(replica);

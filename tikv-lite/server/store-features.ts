@@ -50,7 +50,6 @@ export class StoreFeatures implements ActiveFeatures {
     return this.#version;
   }
 
-  /** Ask `ClusterFeatures` about the features of the baseline, which also depend on the other stores. */
   has(feature: Feature): boolean {
     return hasFeature(this.#version, feature);
   }

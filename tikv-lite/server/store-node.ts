@@ -49,12 +49,12 @@ import { WriteQuota } from '../txn/write-quota.ts';
 import { DiskUsage } from './disk-usage.ts';
 import { HealthMonitor } from './health-monitor.ts';
 import { finishJoin, joinCluster } from './join-cluster.ts';
-import { largeEntrySupport } from './large-entry-support.ts';
 import { PdWorker, type StoreUsage } from './pd-worker.ts';
+import { refuseRetiredStores } from './retired-stores.ts';
 import { StoreFeatures } from './store-features.ts';
 import type { FlowListener } from './store-flow.ts';
 
-export interface StoreNodeOptions extends Omit<StoreOptions, 'bootstrap' | 'features' | 'largeEntries'> {
+export interface StoreNodeOptions extends Omit<StoreOptions, 'bootstrap' | 'features'> {
   /** Must not be shared with another store, because commands for its regions arrive through it. */
   readonly pd: PdClient;
   readonly transport: StoreTransport;
@@ -124,12 +124,15 @@ export interface StoreNode {
 
 /**
  * Opens the store and starts to register it. A new store waits until PD responds. Rejects with StoreError ('locked',
- * 'mismatch' if it belongs to another cluster, …), DiskError or PdError.
+ * 'mismatch' if it belongs to another cluster, …), DiskError, PdError or ConfigError.
  */
 export async function openStoreNode(env: Env, options: StoreNodeOptions): Promise<StoreNode> {
   const claimed = options.claimed ?? (await lockStoreDirectory(env, options));
   try {
     const bootstrap = await resolveStoreIdentity(env, options, claimed.identity);
+    // A cluster that has activated a version has no such stores, and a store of it opens without waiting for PD.
+    if (options.transport !== noTransport && claimed.identity?.featureVersion === undefined)
+      await refuseRetiredStores({ ...options, timers: env.timers }, bootstrap.storeId);
     return await assembleStoreNode(env, { ...options, claimed }, bootstrap);
   } catch (error) {
     await claimed.release();
@@ -166,8 +169,7 @@ async function assembleStoreNode(env: Env, options: StoreNodeOptions, bootstrap:
       ? [new TikvOnlyFeeds({ feeds, timers: env.timers, store: () => defined(store, 'the store is open') })]
       : [];
   const observers = [host, feeds, ...tikvFeeds, worker, ...(options.observers ?? [])];
-  const largeEntries = largeEntrySupport(env.clock, pd);
-  store = await openStore(env, { ...options, bootstrap, features, observers, largeEntries });
+  store = await openStore(env, { ...options, bootstrap, features, observers });
   const safe = new SafeTimestamps();
   const collector = new GcWorker({ host, pd, timers: env.timers, logger });
   const service = new StoreKvService(store, host, new WriteQuota(), safe, () => collector.safePoint, activity);

@@ -4,11 +4,10 @@
  * applied while it still arrives.
  */
 
-import { defined } from '../../../base/index.ts';
+import { defined, formatHas, NEWEST_EVENT_FORMAT } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import { quoteIdentifier, unquoteName } from '../../../parser/index.ts';
 import { engineOf } from '../../execution/ddl/table-options.ts';
-import { MIN_FORMAT_FOR_CHANNELS } from '../../schema/catalog/binlog-records.ts';
 import { readProgress } from '../../schema/catalog/replica-progress.ts';
 import { resultOf } from '../../session/dispatch/internal-session.ts';
 import { MAX_BATCH_BYTES, MAX_BATCH_TRANSACTIONS } from '../../session/replication/limits.ts';
@@ -150,7 +149,7 @@ export class Applier {
 
   #takeBatch(): readonly WholeTransactionChunk[] {
     const { until, input, server } = this.#options;
-    const logsBatches = (server.logSettings?.kinds.eventFormat ?? MIN_FORMAT_FOR_CHANNELS) >= MIN_FORMAT_FOR_CHANNELS;
+    const logsBatches = formatHas(server.logSettings?.kinds.eventFormat ?? NEWEST_EVENT_FORMAT, 'logged-channels');
     // The UNTIL condition is checked between batches.
     const limit = until === undefined && (logsBatches || !this.#options.isRestore) ? MAX_BATCH_TRANSACTIONS : 1;
     const batch: WholeTransactionChunk[] = [];

@@ -6,7 +6,7 @@
  * A gateway that does not respond is waited for until it is evicted. It drops its ranges when it registers again.
  */
 
-import { hasFeature, type Key, type ValueOrPromise } from '../../../base/index.ts';
+import type { Key, ValueOrPromise } from '../../../base/index.ts';
 import type { SchemaSync } from '../schema-sync.ts';
 import { type Counters, type CounterUse, MAX_GRANT_SIZE } from './counters.ts';
 
@@ -81,10 +81,10 @@ export class PeerIdRanges {
     shared.checkedUpTo = counter;
   }
 
-  /** Returns the other gateways that allocate ids and understand the request. */
+  /** Returns the other gateways that allocate ids. */
   async #peerIds(): Promise<readonly string[]> {
     return (await this.#sync.gateways())
-      .filter(({ hasClients, featureVersion }) => hasClients !== false && hasFeature(featureVersion, 'skipped-ids'))
+      .filter(({ hasClients }) => hasClients !== false)
       .map(({ gatewayId }) => gatewayId)
       .filter((gatewayId) => gatewayId !== this.#sync.gatewayId);
   }

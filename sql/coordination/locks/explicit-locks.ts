@@ -36,8 +36,6 @@ export type LockRequest = Omit<LockRecord, 'name' | 'queuedTs'>;
 export interface SessionLock {
   readonly name: string;
   readonly tables: ReadonlySet<number>;
-  /** The addresses of gateways that are too old to enforce the lock. */
-  readonly outdatedGateways: readonly string[];
   /** Must be called only once. */
   release(): Promise<void>;
 }
@@ -54,8 +52,6 @@ export interface ClusterWideLocks {
   withdrawLock(name: string): Promise<void>;
   /** Resolves when all other gateways have acknowledged the lock. Rejects with 1205 on timeout. */
   waitForLockAcknowledgements(name: string, untilMs: number, keepWaiting: () => void): Promise<void>;
-  /** Returns the addresses of gateways that are too old to enforce locks. */
-  outdatedGateways(): Promise<readonly string[]>;
   /** Returns whether another gateway holds or requests an older lock that conflicts with this one. */
   hasOlderRival(lock: LockRecord): boolean;
   /** Registers a callback for when the other gateways stop enforcing this gateway's locks. */
@@ -138,7 +134,6 @@ export class ExplicitLockManager {
     const { name, read = [], write = [] } = lock;
     let { untilMs } = attempt;
     const beganMs = clock.monotonicMs();
-    const outdatedGateways = (await others?.outdatedGateways()) ?? [];
     const claim = requestLocalLocks(this.#options, lock);
     const release = async (): Promise<void> => {
       this.#heldLocks.delete(kept);
@@ -157,7 +152,7 @@ export class ExplicitLockManager {
       checkRivals();
       if (clock.monotonicMs() >= untilMs) throw sqlErrors.lockWaitTimeout();
     };
-    const kept: SessionLock = { name, tables, outdatedGateways, release };
+    const kept: SessionLock = { name, tables, release };
     this.#heldLocks.set(kept, lost);
     try {
       await others?.publishLock(lock);

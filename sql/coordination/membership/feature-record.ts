@@ -13,7 +13,10 @@ import {
   commonVersion,
   type Key,
   keyOf,
+  type Logger,
   type ProcessVersion,
+  refuseRetiredProcesses,
+  type Timers,
   type Ts,
   whyTooNew,
 } from '../../../base/index.ts';
@@ -57,16 +60,21 @@ export function refuseNewerCluster(version: number | undefined): void {
   if (tooNew !== undefined) throw new ConfigError(tooNew);
 }
 
-export function gatewayVersions(gateways: Iterable<GatewayRecord>): readonly ProcessVersion[] {
-  return Array.from(gateways, ({ address, hasClients, featureVersion }) => ({
-    process: `${hasClients === false ? 'columnar node' : 'gateway'} ${address}`,
-    version: featureVersion,
-  }));
+function processName({ address, hasClients }: GatewayRecord): string {
+  return `${hasClients === false ? 'columnar node' : 'gateway'} ${address}`;
 }
 
-/** Returns the active version, given the stored one. Below the baseline, it depends on the registered gateways. */
+export function isRetired({ featureVersion }: GatewayRecord): boolean {
+  return featureVersion < BASELINE_FEATURE_VERSION;
+}
+
+export function gatewayVersions(gateways: Iterable<GatewayRecord>): readonly ProcessVersion[] {
+  return Array.from(gateways, (one) => ({ process: processName(one), version: one.featureVersion }));
+}
+
+/** Returns the active version, given the stored one. The record of a stopped gateway may be older than the baseline. */
 export function activeVersion(storedVersion: number, gateways: Iterable<GatewayRecord>): number {
-  return Math.min(storedVersion, commonVersion(gatewayVersions(gateways)));
+  return Math.max(BASELINE_FEATURE_VERSION, Math.min(storedVersion, commonVersion(gatewayVersions(gateways))));
 }
 
 /**
@@ -81,4 +89,15 @@ export async function readActiveVersion(
   const [record, records] = await Promise.all([readFeatureRecord(reader), readSchemaRecords(reader)]);
   const gateways = [...records.gateways.values()].filter(({ leaseUntil }) => leaseUntil >= ts);
   return { version: activeVersion(record.version, gateways), gateways };
+}
+
+/** Throws ConfigError if a gateway or a columnar node from before 0.8.0 is running, or if the cluster is too new. */
+export function refuseRetiredGateways(
+  links: { readonly timers: Timers; readonly logger?: Logger | undefined },
+  storage: Storage,
+): Promise<void> {
+  return refuseRetiredProcesses(links, async () => {
+    const { gateways } = await readActiveVersion(storage);
+    return gateways.filter(isRetired).map((one) => ({ process: processName(one), renewal: one.leaseUntil }));
+  });
 }

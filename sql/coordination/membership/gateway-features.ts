@@ -35,7 +35,7 @@ export function fixedFeatures(version = NEWEST_FEATURE_VERSION): GatewayFeatures
 export class ClusterGatewayFeatures implements GatewayFeatures {
   readonly #readGateways: () => Promise<readonly GatewayRecord[]>;
   #storedVersion = BASELINE_FEATURE_VERSION;
-  #version = 0;
+  #version = BASELINE_FEATURE_VERSION;
 
   /** `readGateways` must call `refresh`. */
   constructor(readGateways: () => Promise<readonly GatewayRecord[]>) {

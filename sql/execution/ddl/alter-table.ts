@@ -56,7 +56,7 @@ import { prepareOnlineChange } from './online-change.ts';
 import { carryOverIdCounters, shadowTable } from './online-copy.ts';
 import { addedIndexes, dropIndexes, MIN_ROWS_FOR_ONLINE_DDL, mayDropOnline, requireUnchanged } from './online-index.ts';
 import { OnlineJob, toJobError } from './online-job.ts';
-import { checkPartitionedChange, checkPartitionedReplica, withPartitioning } from './partitions/alter-partitioning.ts';
+import { checkPartitionedChange, withPartitioning } from './partitions/alter-partitioning.ts';
 import { exchangePartition } from './partitions/exchange-partition.ts';
 import { deleteLeftoverEntries } from './partitions/leftover-entries.ts';
 import { isPartitionAction, managePartitions } from './partitions/manage-partitions.ts';
@@ -174,7 +174,6 @@ async function validateAlteredTable(context: DdlContext, node: ddl.AlterTable, c
   validateDefinition(context, after, before);
   checkForeignKeyIndexesKept(before, after);
   checkPartitionedChange(before, after);
-  await checkPartitionedReplica(context, before, after);
   await checkZeroDates(context, before, after);
   await checkNewGeometries(context, before, after);
   await checkRowsForGlobalIndex(context, change);
@@ -250,7 +249,7 @@ async function applyTableChange(
     const isValidated = checksForeignKeys(context.statement) && newForeignKeys(after, before).length > 0;
     return (online.work.kind === 'copy' ? isCopyInMysql(before, after) : isValidated) ? rows : 0;
   }
-  if (!mustCopy && (await mayDropOnline(context, change))) {
+  if (!mustCopy && mayDropOnline(context, change)) {
     await dropIndexes(context, change);
     return 0;
   }

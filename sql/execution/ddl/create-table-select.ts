@@ -9,7 +9,7 @@ import type * as ddl from '../../../parser/index.ts';
 import { quoteQualified } from '../../../parser/index.ts';
 import type { OutputColumn } from '../../planning/binder/block.ts';
 import { prepareQuery } from '../../planning/binder/prepare-query.ts';
-import { binlogSettingsKey, hasEventFormat, MIN_MYSQL_IDENTICAL_FORMAT } from '../../schema/catalog/binlog-records.ts';
+import { binlogHas, binlogSettingsKey } from '../../schema/catalog/binlog-records.ts';
 import type { CopyTarget } from '../dml/copy-into-table.ts';
 import type { WrittenRow } from '../dml/written-rows.ts';
 import { type DdlContext, qualify } from './ddl-context.ts';
@@ -102,7 +102,7 @@ async function canPublishWithRows({ catalog, job }: DdlContext, node: ddl.Create
     node.constraints.some(({ kind }) => kind === 'foreign-key') ||
     node.columns.some(({ options }) => options.some(({ kind }) => kind === 'references'));
   if (job === undefined || hasForeignKeys || node.partitioning !== undefined) return false;
-  return hasEventFormat(await catalog.storage.getLatest(binlogSettingsKey), MIN_MYSQL_IDENTICAL_FORMAT);
+  return binlogHas(await catalog.storage.getLatest(binlogSettingsKey), 'mysql-events');
 }
 
 /** Drops the table after a failure. Its creation was visible and logged, so the drop is a DDL job too. */

@@ -16,7 +16,6 @@ import {
   throwOrAddNote,
   writableDatabase,
 } from './ddl-context.ts';
-import { checkPartitionedReplica } from './partitions/alter-partitioning.ts';
 import { resolvePlacementPolicy } from './placement-options.ts';
 import { recycleDatabase } from './recovery/recycle.ts';
 
@@ -87,11 +86,8 @@ async function setColumnarReplicas(context: DdlContext, name: string, count: num
       (table) => table.view === undefined && columnarReplicasOf(table) !== count,
     );
     logColumnarReplicas(context, name, differing, count);
-    for (const table of differing) {
-      const changed = { ...table, options: withColumnarReplicas(table.options, count) };
-      await checkPartitionedReplica(context, table, changed);
-      schema.putTable(info, changed);
-    }
+    for (const table of differing)
+      schema.putTable(info, { ...table, options: withColumnarReplicas(table.options, count) });
   });
   return 0;
 }

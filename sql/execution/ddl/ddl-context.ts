@@ -37,7 +37,7 @@ export interface DdlContext {
   readonly features: ActiveFeatures;
   /** Whether a new FULLTEXT index has entries for stopwords. */
   readonly indexesStopwords?: boolean;
-  /** Whether a new SPATIAL index has entries. It requires support on every gateway. */
+  /** Whether a new SPATIAL index has entries. */
   readonly hasSpatialEntries?: boolean;
   /** A replicated ALTER TABLE copies the rows as its source did (`compatibility/mysql-copies.ts`). */
   readonly copiesAsMysql?: boolean;
@@ -55,9 +55,10 @@ export interface DdlContext {
 
 /** Returns the variant of a collation that a new column uses. */
 export function columnCollation({ features }: DdlContext, collation: Collation): Collation {
-  const older = hasPinyinOrder(collation.name) ? 'pinyin-collations' : 'language-collations';
-  const feature = hasEastAsianTailoring(collation) ? 'east-asian-collations' : older;
-  return features.has(feature) ? collation : legacyCollationVariant(collation);
+  const isLegacy =
+    (hasEastAsianTailoring(collation) && !features.has('east-asian-collations')) ||
+    (hasPinyinOrder(collation.name) && !features.has('pinyin-collations'));
+  return isLegacy ? legacyCollationVariant(collation) : collation;
 }
 
 /** Returns the default collation of a database or a table. */

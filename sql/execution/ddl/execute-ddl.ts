@@ -1,10 +1,9 @@
 /** Dispatches DDL statements. Data that a change makes unreachable is deleted later, in the background. */
 
-import { type ActiveFeatures, withoutFeatures } from '../../../base/index.ts';
+import { withoutFeatures } from '../../../base/index.ts';
 import type { TableInfo } from '../../../engine/index.ts';
 import { flashbackTarget, type TableName } from '../../../parser/index.ts';
 import { preSplit } from '../../schema/table/pre-split.ts';
-import { reportIgnored } from '../../statement/compatibility.ts';
 import type { StatementContext, StatementOutcome } from '../../statement/statement-context.ts';
 import type { SchemaChange } from '../../statement/traits.ts';
 import { okOutcome } from '../dml/write-outcome.ts';
@@ -52,8 +51,8 @@ export async function executeDdl(
     : active;
   const supported = {
     features,
-    indexesStopwords: wantsStopwords(context.statement, features),
-    hasSpatialEntries: features.has('spatial-entries'),
+    indexesStopwords: context.statement.variable('innodb_ft_enable_stopword').value === 0,
+    hasSpatialEntries: true,
   };
   const before = targetTableOf(statement, context, 'before');
   const affectedRows = await run(statement, await withPolicies({ ...context, ...supported }), copier);
@@ -73,13 +72,6 @@ function targetTableOf(statement: SchemaChange, context: DdlContext, when: 'befo
   const renamed = when === 'after' ? changedTables(statement).at(-1) : undefined;
   const { database, name } = qualify(context, renamed ?? statement.table);
   return context.catalog.snapshot().table(database, name);
-}
-
-function wantsStopwords(statement: StatementContext, features: ActiveFeatures): boolean {
-  if (statement.variable('innodb_ft_enable_stopword').value !== 0) return false;
-  if (features.has('stopword-entries')) return true;
-  reportIgnored(statement, { what: 'innodb_ft_enable_stopword = OFF', instead: 'not all gateways support it yet' });
-  return false;
 }
 
 export function outcomeWithRowCount({ warningCount }: StatementContext, affectedRows: number): StatementOutcome {

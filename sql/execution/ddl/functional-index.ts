@@ -48,7 +48,7 @@ export function addExpressionColumn(
   const named = columns.filter((column) => column.isIndexExpression !== true);
   checkExpression({ kind: 'functional index', name: index }, expression, named);
   const isArray = expression.kind === 'cast' && expression.type.array === true;
-  if (isArray) checkArrayElementType(context, expression.type);
+  if (isArray) checkArrayElementType(expression.type);
   const type = expressionType(context, expression, named);
   columns.push({
     ...plainColumn(offset, unusedName(`_V$_${index}_${position}`, columns), isArray ? JSON_ARRAY_TYPE : type),
@@ -62,14 +62,12 @@ export function addExpressionColumn(
 }
 
 /** Throws 1235. */
-function checkArrayElementType({ features }: DdlContext, { name, length, charset }: CastType): void {
+function checkArrayElementType({ name, length, charset }: CastType): void {
   if (!ELEMENT_TYPES.has(name)) throw sqlErrors.notSupportedYet(`CAST-ing data to array of ${name.toUpperCase()}`);
   if ((name === 'char' || name === 'binary') && (length === undefined || length > MAX_VARCHAR_RESULT_LENGTH))
     throw sqlErrors.notSupportedYet('CAST-ing data to array of char/binary BLOBs');
   if (charset !== undefined && charset !== 'utf8mb4' && charset !== 'binary')
     throw sqlErrors.notSupportedYet('specifying charset for multi-valued index');
-  if (!features.has('multi-valued-indexes'))
-    throw sqlErrors.notSupportedYet('multi-valued indexes while an older gateway is in the cluster');
 }
 
 /** The longest start of a name that leaves room for a numeric suffix. */

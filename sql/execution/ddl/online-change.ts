@@ -29,11 +29,7 @@ export async function prepareOnlineChange(context: DdlContext, change: TableChan
   const underWay = job.job?.work;
   const kind = underWay?.kind ?? onlineChangeKind(context, change);
   if (kind === undefined) return undefined;
-  const isWorthIt =
-    underWay !== undefined ||
-    (!(await hasFewerRowsThan(context, before, MIN_ROWS_FOR_ONLINE_DDL)) &&
-      (await catalog.features.isActive(kind === 'index' ? 'online-indexes' : 'online-copies')));
-  if (!isWorthIt) return undefined;
+  if (underWay === undefined && (await hasFewerRowsThan(context, before, MIN_ROWS_FOR_ONLINE_DDL))) return undefined;
   const isReferring = newForeignKeys(after, before).length > 0;
   // An invalid definition is refused before any rows are read.
   if (isReferring && underWay === undefined)

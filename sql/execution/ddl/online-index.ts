@@ -84,9 +84,8 @@ export const MIN_ROWS_FOR_ONLINE_DDL = 1000;
  * Returns whether the change only drops indexes and need not wait for writers. An index is no longer read by the time
  * it is no longer maintained.
  */
-export async function mayDropOnline({ catalog, job }: DdlContext, { before, after }: TableChange): Promise<boolean> {
-  if (job === undefined || !changesIndexesOnly(before, after) || addedIndexes(before, after).length > 0) return false;
-  return catalog.features.isActive('online-indexes');
+export function mayDropOnline({ job }: DdlContext, { before, after }: TableChange): boolean {
+  return job !== undefined && changesIndexesOnly(before, after) && addedIndexes(before, after).length === 0;
 }
 
 /**

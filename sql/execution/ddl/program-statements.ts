@@ -72,9 +72,6 @@ function alreadyExistsError(kind: ProgramKind, name: string): SqlError {
 export async function createProgram(context: DdlContext, node: ast.CreateProgram): Promise<void> {
   const { type: kind, definition } = node;
   if (definition.kind === 'loadable') throw sqlErrors.notSupportedYet('CREATE FUNCTION … SONAME');
-  if (!(await context.catalog.features.isActive('stored-programs'))) {
-    throw sqlErrors.notSupportedYet('stored programs while a server of an earlier version is in the cluster');
-  }
   const { database, name } = qualify(context, node.name);
   checkColumnName(name, sqlErrors.spWrongName);
   const { statement } = context;

@@ -16,11 +16,10 @@ const MAX_SHARD_BITS = 15;
 const MIN_AUTO_RANDOM_RANGE_BITS = 32;
 const MAX_AUTO_RANDOM_RANGE_BITS = 64;
 const MIN_AUTO_RANDOM_COUNTER_BITS = 27;
-const OLD_GATEWAYS_MESSAGE = 'not all gateways support it yet';
 
 /** Applies the clauses of CREATE TABLE. The columns of `table` have AUTO_RANDOM as they declare it. */
 export function withSharding(context: DdlContext, table: TableInfo, options: readonly ddl.TableOption[]): TableInfo {
-  const checked = withCheckedAutoRandom(context, table, (column) => autoRandomProblem(context, table, column));
+  const checked = withCheckedAutoRandom(context, table, (column) => autoRandomProblem(table, column));
   const layout = autoRandomLayout(checked);
   if (layout !== undefined) {
     const note = sqlErrors.unknownError(`Available implicit allocation times: ${largestCounter(layout)}`);
@@ -42,7 +41,7 @@ export async function withAlteredSharding(
   const next = autoRandomLayout(after) === undefined ? 0n : await ids.peek(before);
   const checked = withCheckedAutoRandom(context, after, (column) => {
     const old = before.columns.find(({ id }) => id === column.id);
-    const refusal = autoRandomProblem(context, after, column, old) ?? autoRandomChangeProblem(old, column, next);
+    const refusal = autoRandomProblem(after, column) ?? autoRandomChangeProblem(old, column, next);
     if (refusal !== undefined && old?.autoRandom !== undefined) throw sqlErrors.invalidAutoRandom(refusal);
     return refusal;
   });
@@ -78,12 +77,7 @@ function withCheckedAutoRandom(
 }
 
 /** Returns why the column cannot have AUTO_RANDOM, or undefined if it can. */
-function autoRandomProblem(
-  context: DdlContext,
-  table: TableInfo,
-  column: ColumnInfo,
-  old?: ColumnInfo,
-): string | undefined {
+function autoRandomProblem(table: TableInfo, column: ColumnInfo): string | undefined {
   const { name, type, autoRandom: { shardBits = 0, rangeBits = 0 } = {} } = column;
   if (type.name !== 'bigint') return `column '${name}' is not a BIGINT`;
   if (table.indexes.find(({ primary }) => primary)?.columns[0]?.columnOffset !== column.offset)
@@ -97,7 +91,7 @@ function autoRandomProblem(
     return `the range bits must be between ${MIN_AUTO_RANDOM_RANGE_BITS} and ${MAX_AUTO_RANDOM_RANGE_BITS}`;
   if ((columnLayout(column)?.counterBits ?? 0) < MIN_AUTO_RANDOM_COUNTER_BITS)
     return `the shard bits and range bits leave fewer than ${MIN_AUTO_RANDOM_COUNTER_BITS} bits for the counter`;
-  return context.features.has('sharded-ids') || old?.autoRandom !== undefined ? undefined : OLD_GATEWAYS_MESSAGE;
+  return undefined;
 }
 
 /** These expressions are evaluated before a row gets its id. */
@@ -149,10 +143,8 @@ function withShardOptions(context: DdlContext, table: TableInfo, options: readon
   const [givenBits, givenSplit] = ['shard_row_id_bits', 'pre_split_regions'].map((name) => numberOption(options, name));
   const ignore = (what: string, instead: string): void => warnOfIgnored(context.statement, { what, instead });
   const hasRowIds = !table.pkIsHandle && !table.isCommonHandle;
-  const canShard = hasRowIds && (context.features.has('sharded-ids') || oldBits !== undefined);
-  const rowIdBits = canShard ? Math.min(Number(givenBits ?? oldBits ?? 0), MAX_SHARD_BITS) : 0;
-  if (!canShard && Number(givenBits) > 0)
-    ignore('SHARD_ROW_ID_BITS', hasRowIds ? OLD_GATEWAYS_MESSAGE : 'a table with a primary key has no row ids');
+  const rowIdBits = hasRowIds ? Math.min(Number(givenBits ?? oldBits ?? 0), MAX_SHARD_BITS) : 0;
+  if (!hasRowIds && Number(givenBits) > 0) ignore('SHARD_ROW_ID_BITS', 'a table with a primary key has no row ids');
   const shardBits = autoRandomLayout(table)?.shardBits ?? rowIdBits;
   const splitBits = Math.min(Number(givenSplit ?? oldSplit ?? 0), shardBits);
   if (shardBits === 0 && Number(givenSplit) > 0)

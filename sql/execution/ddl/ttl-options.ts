@@ -6,7 +6,6 @@ import type * as ddl from '../../../parser/index.ts';
 import { isTemporaryTable } from '../../metadata/temporary-ids.ts';
 import { bindRowExpression } from '../../planning/binder/table-expression.ts';
 import { isActive, isFractional, type TableTtl, ttlColumn, ttlOf, withTtl } from '../../schema/catalog/table-ttl.ts';
-import { reportIgnored } from '../../statement/compatibility.ts';
 import {
   type DdlContext,
   evaluateConstant,
@@ -35,10 +34,6 @@ export function withTtlOptions(context: DdlContext, table: TableInfo, options: r
   const given = options.filter(isTtlOption);
   if (given.length === 0) return table;
   if (isTemporaryTable(table)) throw sqlErrors.ttlOnTemporaryTable();
-  if (!context.features.has('row-expiry') && ttlOf(table) === undefined) {
-    reportIgnored(context.statement, { what: 'TTL', instead: 'not all gateways support it yet' });
-    return table;
-  }
   let ttl = ttlOf(table);
   for (const option of given) {
     if (option.kind === 'ttl') ttl = { ...DEFAULTS, ...ttl, ...expiryOf(context, table, option) };

@@ -4,7 +4,16 @@
  * timestamps order them among the logged transactions.
  */
 
-import { encodeUint64, type Key, type KeyRange, keyOf, prefixRange, type Ts } from '../../../base/index.ts';
+import {
+  type BinlogFeature,
+  encodeUint64,
+  formatHas,
+  type Key,
+  type KeyRange,
+  keyOf,
+  prefixRange,
+  type Ts,
+} from '../../../base/index.ts';
 import { BINLOG_NOTE_PREFIX, type StatementOrder, type Transaction } from '../../../tikv-lite/index.ts';
 import { decodeRecord, encodeRecord } from '../../metadata/json-records.ts';
 import type { TransactionWriter } from '../../metadata/metadata-transaction.ts';
@@ -104,46 +113,9 @@ export interface BinlogSettings {
   /** The value of `binlog_replica_selections`. */
   readonly replicaSelections?: string | undefined;
   readonly sides?: readonly SecondaryBinlog[] | undefined;
-  /** The event format version, which every binlog writer must support. See `NEWEST_EVENT_FORMAT`. */
+  /** The event format version, which every binlog writer must support. See `base/feature-versions.ts`. */
   readonly eventFormat?: number | undefined;
 }
-
-/**
- * The current event format version. Each version brings more events in line with MySQL 9.7:
- * - Absent (logs of earlier versions): BEGIN is the same for all sessions, CREATE TABLE … SELECT is two transactions,
- *   and XA transactions are logged as ordinary ones.
- * - 2: events match MySQL's, apart from the cases below.
- * - 3: stored programs.
- * - 4: rows of partitioned tables.
- * - 5: partial row images, and XA transactions that are rolled back after XA PREPARE.
- * - 6: DDL is logged in its `BinlogRewrite`, and non-transactional tables get separate statements.
- * - 7: one commit may hold several replicated transactions, and replicated DDL keeps its text and server id. Objects
- *   that FLASHBACK or RESTORE brings back are logged with their rows.
- * - 8: cascaded changes are recorded, rows are logged with the time zone on which they depend, and no row image is empty.
- *   GTIDs may have tags.
- */
-export const NEWEST_EVENT_FORMAT = 8;
-/** From this format on, GTIDs may have tags. */
-export const MIN_FORMAT_FOR_GTID_TAGS = 8;
-/** From this format on, every gateway writes `CascadeMetadataRecord`s, and the log relies on them. */
-export const MIN_FORMAT_FOR_CASCADES = 8;
-/** From this format on, a TABLE_MAP says whether its table has a generated invisible primary key. */
-export const MIN_FORMAT_FOR_GENERATED_KEYS = 8;
-/** From this format on, the log has `TimeZoneMetadataRecord`s, the time zone of replicated DDL, and the stopword setting. */
-export const MIN_FORMAT_FOR_TIME_ZONES = 8;
-/** From this format on, the log covers the commits of replication channels. */
-export const MIN_FORMAT_FOR_CHANNELS = 7;
-/** From this format on, `DdlMetadataRecord` and `RecoveredRowsRecord` are logged. */
-export const MIN_FORMAT_FOR_TABLE_RECOVERY = 7;
-/** From this format on, statements are normalized for MySQL replicas. */
-export const MIN_FORMAT_FOR_REPLICAS = 6;
-/** From this format on, the log records which columns a statement writes. */
-export const MIN_FORMAT_FOR_WRITTEN_COLUMNS = 5;
-export const MIN_FORMAT_FOR_PARTITIONS = 4;
-/** From this format on, the log covers stored programs. */
-export const MIN_FORMAT_FOR_PROGRAMS = 3;
-/** From this format on, events that do not involve stored programs match MySQL's. */
-export const MIN_MYSQL_IDENTICAL_FORMAT = 2;
 
 /** Encodes either record as JSON. */
 export function encodeBinlogRecord(record: BinlogStart | BinlogSettings): Uint8Array {
@@ -353,7 +325,7 @@ export function decodeBinlogMetadata(key: Key, value: Uint8Array): BinlogMetadat
   };
 }
 
-/** Returns whether the binlog has at least this event format, given its settings record. Without a binlog, it is true. */
-export function hasEventFormat(settings: Uint8Array | undefined, format: number): boolean {
-  return settings === undefined || (decodeBinlogSettings(settings).eventFormat ?? 1) >= format;
+/** Returns whether the binlog's event format has the feature, given its settings record. Without a binlog, it is true. */
+export function binlogHas(settings: Uint8Array | undefined, feature: BinlogFeature): boolean {
+  return settings === undefined || formatHas(decodeBinlogSettings(settings).eventFormat, feature);
 }

@@ -101,16 +101,6 @@ export class TableIsChanging extends Error {
   }
 }
 
-/** Marks new FULLTEXT indexes as having no entries. Those that `before` already has are unchanged. */
-function withoutFulltextEntries(table: TableInfo, before: TableInfo | undefined): TableInfo {
-  const isOld = ({ id }: IndexInfo): boolean => before?.indexes.some((old) => old.id === id && old.hasWords) === true;
-  if (table.indexes.every((index) => index.hasWords !== true || isOld(index))) return table;
-  return {
-    ...table,
-    indexes: table.indexes.map((index) => (isOld(index) ? index : { ...index, hasWords: undefined })),
-  };
-}
-
 /** The edits of one schema change. They take effect atomically when the change commits. */
 export class SchemaEdit {
   /** The schema the change starts from. */
@@ -128,18 +118,9 @@ export class SchemaEdit {
   /** The id of the DDL job that the change belongs to, once it has one. */
   readonly #jobId: number | undefined;
 
-  /** False if some gateway is too old to maintain FULLTEXT index entries. New FULLTEXT indexes then have none. */
-  readonly #storesFulltextEntries: boolean;
-
-  constructor(
-    snapshot: CatalogSnapshot,
-    transaction: Transaction,
-    nextId: bigint,
-    { jobId, keepsWords = true }: { readonly jobId?: number | undefined; readonly keepsWords?: boolean } = {},
-  ) {
+  constructor(snapshot: CatalogSnapshot, transaction: Transaction, nextId: bigint, jobId: number | undefined) {
     this.snapshot = snapshot;
     this.#jobId = jobId;
-    this.#storesFulltextEntries = keepsWords;
     this.transaction = transaction;
     this.#nextId = nextId;
     this.#databases = snapshot.databases;
@@ -233,8 +214,7 @@ export class SchemaEdit {
   }
 
   /** Adds or changes a table. A table with the same name and another id is dropped, apart from its rows. */
-  putTable(database: DatabaseInfo, table: TableInfo): void {
-    const info = this.#storesFulltextEntries ? table : withoutFulltextEntries(table, this.snapshot.tableById(table.id));
+  putTable(database: DatabaseInfo, info: TableInfo): void {
     this.#touchTable(info);
     const replaced = this.table(database.name, info.name);
     if (replaced !== undefined && replaced.id !== info.id) this.#deleteDefinition(database, replaced);
@@ -601,8 +581,7 @@ export class Catalog {
       const nextId = parseCounter(await transaction.get(nextGlobalIdKey));
       if (Number(stored) !== base.version)
         throw new TransactionError('write-conflict', 'another DDL statement changed the schema concurrently');
-      const keepsWords = await this.features.isActive('fulltext-entries');
-      const schema = new SchemaEdit(base, transaction, nextId, { jobId: note?.job?.id, keepsWords });
+      const schema = new SchemaEdit(base, transaction, nextId, note?.job?.id);
       const result = await edit(schema);
       schema.removed.deleteStoredState(transaction);
       if (!transaction.isDirty) {
@@ -621,9 +600,8 @@ export class Catalog {
       transaction.put(schemaVersionKey, encodeCounter(BigInt(version)));
       transaction.put(nextGlobalIdKey, encodeCounter(schema.nextId));
       if (this.#keepsHistory) {
-        const mayCut = (): Promise<boolean> => this.features.isActive('split-schema-diffs');
         const hints = this.features.has('schema-load-hints') ? loadHintsOf(schema) : undefined;
-        await putDiff(transaction, { version, jobId, hints }, schema.touched, mayCut);
+        putDiff(transaction, { version, jobId, hints }, schema.touched);
         this.history.putCommitTimestamps(transaction);
         await pruneOldVersions(transaction, version);
       }

@@ -123,7 +123,7 @@ export function reserveTableIds(catalog: Catalog, last: bigint): Promise<bigint 
 export function restoreSchema(catalog: Catalog, pairs: readonly KvPair[]): Promise<boolean> {
   return catalog.changeSchema(async (schema) => {
     if (schema.snapshot.databases.size > 0) return false;
-    await putAll(schema, pairs, await catalog.features.isActive('spatial-entries'));
+    await putAll(schema, pairs);
     await checkTablesSupported(catalog, allTables(schema.databases()));
     return true;
   });
@@ -189,12 +189,7 @@ export async function checkTablesSupported({ features }: Catalog, tables: readon
     throw sqlErrors.notSupportedYet('RESTORE of string keys of format 2 before all servers are upgraded');
 }
 
-/** An older gateway would let the entries go stale, so the indexes are backfilled again after its upgrade. */
-function withoutSpatialEntries(table: TableInfo): TableInfo {
-  return { ...table, indexes: table.indexes.map(({ spatialFormat: _, ...index }) => index) };
-}
-
-async function putAll(schema: SchemaEdit, pairs: readonly KvPair[], keepsSpatialEntries: boolean): Promise<void> {
+async function putAll(schema: SchemaEdit, pairs: readonly KvPair[]): Promise<void> {
   const { transaction } = schema;
   for (const prefix of RESTORED_INTERNAL_PREFIXES) await clearRange(transaction, prefixRange(keyOf(prefix)));
   const databases = pairs
@@ -207,8 +202,6 @@ async function putAll(schema: SchemaEdit, pairs: readonly KvPair[], keepsSpatial
       .map(({ value }) => decodeRecord<DdlJob>(value))
       .map((job) => [job.id, job]),
   );
-  const adapt = (table: TableInfo): TableInfo =>
-    withTtlDisabled(keepsSpatialEntries ? table : withoutSpatialEntries(table));
   for (const info of databases) schema.putDatabase(info);
   for (const { key, value } of pairs) {
     if (key === nextGlobalIdKey) schema.reserveIdsUpTo(parseCounter(value));
@@ -219,8 +212,8 @@ async function putAll(schema: SchemaEdit, pairs: readonly KvPair[], keepsSpatial
     if (owner !== undefined) {
       const current = decodeTable(owner.id, value);
       const job = current.job === undefined ? undefined : jobs.get(current.job);
-      if (job?.work === undefined) schema.putTable(owner, adapt({ ...current, job: undefined }));
-      else undoJob(schema, job, { database: owner, current }, adapt);
+      if (job?.work === undefined) schema.putTable(owner, withTtlDisabled({ ...current, job: undefined }));
+      else undoJob(schema, job, { database: owner, current }, withTtlDisabled);
     } else if (rangeContains(storedProgramsRange, key)) {
       const program = decodeRecord<ProgramInfo>(value);
       const home = byId.get(program.databaseId);

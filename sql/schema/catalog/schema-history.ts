@@ -96,13 +96,12 @@ export function loadHintsOf(schema: EditedSchema): LoadHints {
   };
 }
 
-/** Writes a version's diff. `mayCut` returns whether all readers of the history support split diffs. */
-export async function putDiff(
+/** Writes a version's diff, in parts if it is too large for one value. */
+export function putDiff(
   transaction: Transaction,
   { version, jobId, hints }: Pick<SchemaDiff, 'version' | 'jobId' | 'hints'>,
   touched: DefinitionsBeforeChange,
-  mayCut: () => Promise<boolean>,
-): Promise<void> {
+): void {
   const head: SchemaDiff = {
     version,
     ...(jobId === undefined ? {} : { jobId }),
@@ -121,7 +120,7 @@ export async function putDiff(
   ]);
   const opening = Buffer.from(`${JSON.stringify(head).slice(0, -1)},"tables":[`);
   const whole = Buffer.concat([opening, ...tables, Buffer.from(']}')]);
-  if (whole.length <= MAX_REMOTE_VALUE_BYTES || !(await mayCut())) {
+  if (whole.length <= MAX_REMOTE_VALUE_BYTES) {
     transaction.put(schemaDiffKey(version), whole);
     return;
   }

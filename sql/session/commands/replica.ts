@@ -3,7 +3,7 @@
  * they work on any gateway. `background/replica/` runs the channels.
  */
 
-import { type KeyRange, pause } from '../../../base/index.ts';
+import { formatHas, type KeyRange, pause } from '../../../base/index.ts';
 import { GtidSet, sqlErrors } from '../../../engine/index.ts';
 import type { ReplicationCommand, ReplicationOption, ReplicationStatement } from '../../../parser/index.ts';
 import type { Transaction } from '../../../tikv-lite/index.ts';
@@ -11,7 +11,6 @@ import { newFencingToken } from '../../coordination/membership/job-lease.ts';
 import { encodeRecord, readRecord } from '../../metadata/json-records.ts';
 import { inTransaction } from '../../metadata/metadata-transaction.ts';
 import { scanAll } from '../../metadata/range-scans.ts';
-import { MIN_FORMAT_FOR_CHANNELS } from '../../schema/catalog/binlog-records.ts';
 import { hasReplicatedJob } from '../../schema/catalog/job-list.ts';
 import { progressAt } from '../../schema/catalog/replica-progress.ts';
 import type { ReplicaProgress } from '../../statement/replica-progress.ts';
@@ -72,17 +71,15 @@ function optionValue(options: readonly ReplicationOption[], name: string): Repli
   return options.findLast((option) => option.name === name)?.value;
 }
 
-/** Throws 1235 unless this server, every other gateway and every binlog node supports channels. */
+/** Throws 1235 unless this server and the format of its binlog support channels. */
 async function requireChannelSupport({ server }: Session): Promise<void> {
-  const { channels, binlog, logSettings, sharedPlanner } = server;
+  const { channels, binlog, logSettings } = server;
   if (channels === undefined) throw sqlErrors.notSupportedYet('replication from a source on this server');
   await logSettings?.refresh();
   const hasOldLog =
-    binlog !== undefined &&
-    binlog.written.file !== '' &&
-    (logSettings?.kinds.eventFormat ?? 0) < MIN_FORMAT_FOR_CHANNELS;
-  if (hasOldLog || !(await sharedPlanner.catalog.features.isActive('replication-channels'))) {
-    throw sqlErrors.notSupportedYet('replication from a source before all gateways and binlog nodes are upgraded');
+    binlog !== undefined && binlog.written.file !== '' && !formatHas(logSettings?.kinds.eventFormat, 'logged-channels');
+  if (hasOldLog) {
+    throw sqlErrors.notSupportedYet('replication from a source before all binlog nodes are upgraded');
   }
 }
 

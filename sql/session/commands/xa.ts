@@ -4,15 +4,11 @@
  * xa_detach_on_prepare is off.
  */
 
+import { formatHas } from '../../../base/index.ts';
 import { type Datum, fieldTypes, sqlErrors } from '../../../engine/index.ts';
 import type { XaStatement } from '../../../parser/index.ts';
 import type { Transaction } from '../../../tikv-lite/index.ts';
-import { commitMetadata } from '../../metadata/metadata-transaction.ts';
-import {
-  MIN_MYSQL_IDENTICAL_FORMAT,
-  putBinlogMetadata,
-  type XaMetadataRecord,
-} from '../../schema/catalog/binlog-records.ts';
+import { putBinlogMetadata, type XaMetadataRecord } from '../../schema/catalog/binlog-records.ts';
 import { isSameXid, type Xid } from '../../schema/catalog/xa-records.ts';
 import type { Session } from '../state/session.ts';
 import { loggingTransactionLimits, logRolledBackXa, logsRolledBackXa } from '../state/xa-rollback.ts';
@@ -82,7 +78,6 @@ async function prepare(session: Session, xid: Xid): Promise<void> {
   if (branch?.phase !== 'idle') throw xa.wrongStateError();
   if (!isSameXid(branch.xid, xid)) throw sqlErrors.xaerNota();
   await server.branches.checkLimit();
-  const isDurable = await server.branches.canBeDurable();
   await transaction.storePendingFormats();
   await transaction.committer.asCommit(async () => {
     // The session may have been closed during a wait.
@@ -92,8 +87,7 @@ async function prepare(session: Session, xid: Xid): Promise<void> {
       throw sqlErrors.xaRbdeadlock();
     }
     branch.transaction = transaction.detach();
-    if (isDurable) await prepareDurably(session, branch);
-    else prepareInMemory(session, branch);
+    await prepareDurably(session, branch);
   });
   const isKept = session.plans.temporary !== undefined || session.state.numericVariable('xa_detach_on_prepare') === 0;
   if (isKept) transaction.attach(undefined);
@@ -114,14 +108,6 @@ async function prepareDurably({ server, planner, xa }: Session, branch: XaBranch
   }
 }
 
-function prepareInMemory({ state }: Session, branch: XaBranch): void {
-  branch.phase = 'prepared';
-  branch.isVolatile = true;
-  const message =
-    'The XA transaction is prepared only in the memory of this gateway, because a store or gateway runs an earlier version';
-  state.warn({ level: 'Warning', errno: sqlErrors.unknownError().errno, message });
-}
-
 /** XA COMMIT and XA ROLLBACK. */
 async function commitOrRollbackXa(session: Session, { action, option }: XaStatement, xid: Xid): Promise<void> {
   const { server, transaction, xa } = session;
@@ -133,22 +119,14 @@ async function commitOrRollbackXa(session: Session, { action, option }: XaStatem
       : !mayCommitOrRollback(own, isCommit, option) || !isSameXid(own.xid, xid)
   )
     throw xa.wrongStateError();
-  const branch = own ?? server.branches.findVolatile(xid);
-  if (branch === undefined || branch.preparedTs !== undefined) return finishDurable(session, xid, isCommit, own);
+  if (own === undefined || own.phase === 'prepared') return finishDurable(session, xid, isCommit, own);
   const { isRolledBack } = xa;
-  const wasPrepared = branch.phase === 'prepared';
   xa.branch = undefined;
-  // No other session may take it from here on.
-  branch.isAttached = true;
   try {
-    if (wasPrepared) {
-      await transaction.rollback();
-      transaction.attach(branch.transaction);
-    }
-    if (!isCommit || isRolledBack) await rollback(session, xid, wasPrepared);
-    else await commit(session, xid, !wasPrepared);
+    if (!isCommit || isRolledBack) await transaction.rollback();
+    else await commitInOnePhase(session, xid);
   } finally {
-    await server.branches.releaseXid(branch);
+    await server.branches.releaseXid(own);
   }
   if (isCommit && isRolledBack) throw sqlErrors.xaRbdeadlock();
 }
@@ -182,30 +160,11 @@ async function finishDurable(session: Session, xid: Xid, isCommit: boolean, own:
 }
 
 /** Commits a transaction that has no locks in the store yet. */
-async function commit(session: Session, xid: Xid, isOnePhase: boolean): Promise<void> {
-  const note = binlogMetadataOf(session, xid, { isOnePhase });
+async function commitInOnePhase(session: Session, xid: Xid): Promise<void> {
+  const note = binlogMetadataOf(session, xid, { isOnePhase: true });
   const { transactionWithWrites: written } = session.transaction;
   if (note !== undefined && written !== undefined) putBinlogMetadata(written, 0, note);
   await session.transaction.commit();
-}
-
-/**
- * Rolls back a transaction that has no locks in the store yet. If it was prepared, the binlog records it with its rows,
- * as MySQL's does, although they are never committed.
- */
-async function rollback(session: Session, xid: Xid, wasPrepared: boolean): Promise<void> {
-  const { transaction, server } = session;
-  const note = wasPrepared ? rollbackMetadataOf(session, xid) : undefined;
-  if (note === undefined) return transaction.rollback();
-  const branch = transaction.detach();
-  try {
-    const log = (told: Transaction) => branch && logRolledBackXa(told, branch, note);
-    if ((await commitMetadata(server.storage, log, loggingTransactionLimits(server))).commitTs !== undefined)
-      transaction.committer.commits++;
-  } finally {
-    transaction.attach(branch);
-    await transaction.rollback();
-  }
 }
 
 function rollbackMetadataOf(session: Session, xid: Xid): XaMetadataRecord | undefined {
@@ -216,7 +175,7 @@ function rollbackMetadataOf(session: Session, xid: Xid): XaMetadataRecord | unde
 
 /** Returns whether the binlog format logs XA transactions and CREATE TABLE … SELECT exactly as MySQL does. */
 export function hasExactBinlog({ server }: Session): boolean {
-  return (server.logSettings?.kinds.eventFormat ?? 1) >= MIN_MYSQL_IDENTICAL_FORMAT;
+  return formatHas(server.logSettings?.kinds.eventFormat, 'mysql-events');
 }
 
 /** Returns the binlog metadata record for the XA transaction, or undefined if it is not logged. */

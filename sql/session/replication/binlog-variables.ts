@@ -3,7 +3,7 @@
  * binlog writers, which is updated before the variables are.
  */
 
-import type { Ts, ValueOrPromise } from '../../../base/index.ts';
+import { formatHas, type Ts, type ValueOrPromise } from '../../../base/index.ts';
 import { type Datum, GtidSet, sqlErrors } from '../../../engine/index.ts';
 import type { Storage } from '../../../tikv-lite/index.ts';
 import { encodeRecord } from '../../metadata/json-records.ts';
@@ -16,7 +16,6 @@ import {
   decodeBinlogSettings,
   encodeBinlogRecord,
   MARIADB_LOG,
-  MIN_FORMAT_FOR_GTID_TAGS,
 } from '../../schema/catalog/binlog-records.ts';
 import { newSlot, slotKey, slotNames } from '../../schema/catalog/binlog-slots.ts';
 import { SettingsInterner } from '../../schema/catalog/interned-settings.ts';
@@ -165,7 +164,7 @@ export class BinlogSettingsStore {
 
   /** False while a gateway or a binlog node of an earlier version could not read tagged GTIDs. */
   get allowsTags(): boolean {
-    return this.#binlog.written.file === '' || this.kinds.eventFormat >= MIN_FORMAT_FOR_GTID_TAGS;
+    return this.#binlog.written.file === '' || formatHas(this.kinds.eventFormat, 'tagged-gtids');
   }
 
   /** Throws 1235 unless `allowsTags` is true. */

@@ -3,6 +3,7 @@
  * statement's text.
  */
 
+import { formatHas } from '../../../base/index.ts';
 import { findCharset, findCollation, valueFormatterOf } from '../../../engine/index.ts';
 import {
   type Expression,
@@ -12,11 +13,6 @@ import {
   type Statement,
 } from '../../../parser/index.ts';
 import type { BoundParameter } from '../../protocol/mysql/session-port.ts';
-import {
-  MIN_FORMAT_FOR_PROGRAMS,
-  MIN_FORMAT_FOR_WRITTEN_COLUMNS,
-  MIN_MYSQL_IDENTICAL_FORMAT,
-} from '../../schema/catalog/binlog-records.ts';
 import {
   CLIENT_COLLATION,
   type SessionSettings,
@@ -53,8 +49,9 @@ class SessionSettingsSnapshot implements LoggedSession {
     const names = Object.keys(SESSION_VARIABLES).filter(
       (name) => variables.getByName(name) !== SESSION_VARIABLES[name],
     );
-    const client =
-      kinds.eventFormat >= MIN_FORMAT_FOR_WRITTEN_COLUMNS ? clientCollationSetting(variables, clientCollation) : {};
+    const client = formatHas(kinds.eventFormat, 'written-columns')
+      ? clientCollationSetting(variables, clientCollation)
+      : {};
     this.#settings = {
       ...Object.fromEntries(names.map((name) => [name, variables.getByName(name) as string | number])),
       ...client,
@@ -72,15 +69,15 @@ class SessionSettingsSnapshot implements LoggedSession {
   }
 
   get tellsLocked(): boolean {
-    return this.#settingsInterner.eventFormat >= MIN_FORMAT_FOR_PROGRAMS;
+    return formatHas(this.#settingsInterner.eventFormat, 'logged-programs');
   }
 
   get tellsWrites(): boolean {
-    return this.#settingsInterner.eventFormat >= MIN_FORMAT_FOR_WRITTEN_COLUMNS;
+    return formatHas(this.#settingsInterner.eventFormat, 'written-columns');
   }
 
   get putsParentsFirst(): boolean {
-    return this.#settingsInterner.eventFormat >= MIN_MYSQL_IDENTICAL_FORMAT;
+    return formatHas(this.#settingsInterner.eventFormat, 'mysql-events');
   }
 }
 

@@ -181,16 +181,12 @@ export class HeldLocks implements ExplicitSessionLocks {
     this.stage = stage;
     this.isLockingServer = wish.server !== undefined;
     try {
-      const { planner, process, state } = this.#session;
+      const { planner, process } = this.#session;
       // The session is killed if its locks are lost without being released.
       const lock = await planner.catalog.lockKeeper.take(wish, wait, () => process.kill('connection'));
       if (this.#isClosed) {
         await lock.release();
         throw sqlErrors.queryInterrupted();
-      }
-      for (const address of lock.outdatedGateways) {
-        const message = `Gateway ${address} runs an earlier version and ignores this lock`;
-        state.warn({ level: 'Warning', errno: sqlErrors.unknownError().errno, message });
       }
       return lock;
     } finally {

@@ -5,12 +5,11 @@
  * prepared the transaction has these rows. If another one rolls it back, the binlog does not mention it at all.
  */
 
-import { type Key, type KeyRange, memoryShares } from '../../../base/index.ts';
+import { formatHas, type Key, type KeyRange, memoryShares } from '../../../base/index.ts';
 import { isRecordKey, tableIdOfKey } from '../../../engine/index.ts';
 import type { PriorBufferedWrite, Transaction, TransactionOptions } from '../../../tikv-lite/index.ts';
 import {
   binlogMetadataRangeOf,
-  MIN_FORMAT_FOR_WRITTEN_COLUMNS,
   metadataKeyInTransaction,
   metadataPositionOfKey,
   putBinlogMetadata,
@@ -23,7 +22,7 @@ const ROWS_PER_READ = 256;
 
 /** Returns whether the binlog format supports rolled-back XA transactions. */
 export function logsRolledBackXa({ logSettings }: Pick<ServerContext, 'logSettings'>): boolean {
-  return (logSettings?.kinds.eventFormat ?? 1) >= MIN_FORMAT_FOR_WRITTEN_COLUMNS;
+  return formatHas(logSettings?.kinds.eventFormat, 'written-columns');
 }
 
 /** Returns the limits for the transaction that `logRolledBackXa` writes to. */

@@ -65,8 +65,6 @@ export interface XaBranch {
   isAttached: boolean;
   /** From XA PREPARE on, the storage transaction, if it has one. */
   transaction?: Transaction | undefined;
-  /** It is prepared only in this server's memory, because the cluster has members of an earlier version. */
-  isVolatile?: boolean;
   /** When it was prepared durably. */
   preparedTs?: Ts | undefined;
 }
@@ -84,7 +82,7 @@ export interface XaTransactionsOptions {
   readonly env: Env;
   /** Its transactions commit within the gateway's lease only. */
   readonly storage: Storage;
-  readonly gateways: Pick<SchemaSync, 'gatewayId' | 'registeredTs' | 'features'> | undefined;
+  readonly gateways: Pick<SchemaSync, 'gatewayId' | 'registeredTs'> | undefined;
   readonly serverLocks: ServerLocks;
   readonly address: string;
   readonly logger: Logger | undefined;
@@ -135,13 +133,12 @@ export class XaTransactions {
     this.#recoveryTask.startNow();
   }
 
-  /** Prepared transactions stay in the store, except volatile ones. */
+  /** Prepared transactions stay in the store. */
   async close(): Promise<void> {
     this.#recoveryTask.close();
     await this.#recoveryTask.untilIdle();
     for (const branch of [...this.#branches.values()]) {
-      if (branch.isVolatile === true) await branch.transaction?.rollback();
-      else if (branch.phase === 'prepared') this.#onBranchEnded(branch, false);
+      if (branch.phase === 'prepared') this.#onBranchEnded(branch, false);
     }
   }
 
@@ -195,13 +192,6 @@ export class XaTransactions {
 
   // XA PREPARE.
 
-  /** Returns whether every store and gateway respects prepared transactions. */
-  async canBeDurable(): Promise<boolean> {
-    const { storage, gateways } = this.#options;
-    if ((await storage.prepared?.isSupported()) !== true) return false;
-    return gateways === undefined || (await gateways.features.isActive('durable-xa'));
-  }
-
   /** Throws error 1401 if there are too many prepared transactions. */
   async checkLimit(): Promise<void> {
     if (this.summary.count + this.#branches.size < MAX_PREPARED_XA_TRANSACTIONS) return;
@@ -250,12 +240,6 @@ export class XaTransactions {
   }
 
   // XA COMMIT, XA ROLLBACK and XA RECOVER.
-
-  /** Returns the transaction with this XID if it is prepared only in memory and no session has it. */
-  findVolatile(xid: Xid): XaBranch | undefined {
-    const branch = this.#branches.get(uniqueNameOf(xid));
-    return branch?.isVolatile === true && !branch.isAttached && isSameXid(branch.xid, xid) ? branch : undefined;
-  }
 
   /**
    * Commits or rolls back a durably prepared transaction, and returns its record. `own` is the transaction if it is
@@ -306,16 +290,13 @@ export class XaTransactions {
   async recover(): Promise<readonly Xid[]> {
     const records = await readXaRecords(this.#options.storage);
     for (const record of records) if (isDecided(record)) await this.#finish(record);
-    const volatile = [...this.#branches.values()].filter(({ isVolatile }) => isVolatile === true);
-    return [...preparedRecords(records), ...volatile].map(({ xid }) => xid);
+    return preparedRecords(records).map(({ xid }) => xid);
   }
 
   /** Returns the records of the prepared transactions, the oldest first. */
   async prepared(): Promise<readonly XaRecord[]> {
     const records = await readXaRecords(this.#options.storage);
-    return records
-      .filter((record) => record.state === 'prepared' || this.#branchOf(record)?.isVolatile === true)
-      .sort(byAge);
+    return records.filter((record) => record.state === 'prepared').sort(byAge);
   }
 
   // Finishing and recovery.

@@ -5,17 +5,10 @@
 
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { FEATURES } from '../../../base/feature-versions.ts';
+import { eventFormatAt, FEATURES } from '../../../base/feature-versions.ts';
 import { EVENT, readQuery } from '../../../binlog/index.ts';
 import { OPTION } from '../../../binlog/translate/status-variables.ts';
-import {
-  binlogSettingsKey,
-  decodeBinlogSettings,
-  encodeBinlogRecord,
-  inTransaction,
-  MIN_FORMAT_FOR_REPLICAS,
-} from '../../../sql/index.ts';
-import { MIN_FORMAT_FOR_TABLE_RECOVERY } from '../../../sql/schema/catalog/binlog-records.ts';
+import { binlogSettingsKey, decodeBinlogSettings, encodeBinlogRecord, inTransaction } from '../../../sql/index.ts';
 import { eventLines } from './event-lines.ts';
 import { openLoggedServer } from './logged-server.ts';
 
@@ -185,18 +178,18 @@ test('a table is emptied and filled again until every node can log updates', asy
 });
 
 test('the binlog keeps its old event format until every node supports the new one', async () => {
-  await useFormat(MIN_FORMAT_FOR_REPLICAS - 1);
+  await useFormat(eventFormatAt(FEATURES['normalized-statements']) - 1);
   const statement = 'ALTER TABLE t ADD r DOUBLE DEFAULT (RAND()), LOCK=SHARED';
   assert.deepEqual(await logOf(statement), [statement]);
-  await useFormat(MIN_FORMAT_FOR_REPLICAS);
+  await useFormat(eventFormatAt(FEATURES['normalized-statements']));
 });
 
 test('a table recovered after DROP is logged as its definition and its rows, in transactions of limited size', async () => {
   const fill = 'INSERT INTO back VALUES (REPEAT(1, 600000)), (REPEAT(2, 600000)), (3)';
   await server.log(['CREATE TABLE back (v LONGBLOB)', fill, 'DROP TABLE back']);
-  await useFormat(MIN_FORMAT_FOR_TABLE_RECOVERY - 1);
+  await useFormat(eventFormatAt(FEATURES['logged-recovery']) - 1);
   await assert.rejects(server.sql.query('FLASHBACK TABLE back'), { errno: 1235 });
-  await useFormat(MIN_FORMAT_FOR_TABLE_RECOVERY);
+  await useFormat(eventFormatAt(FEATURES['logged-recovery']));
   const [definition, ...rest] = await logOf('FLASHBACK TABLE back');
   assert.match(definition ?? '', /^CREATE TABLE `back` \(/);
   assert.deepEqual(rest, ['BEGIN', 'rows', 'rows', 'BEGIN', 'rows']);

@@ -2,10 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { FEATURES, type Ts } from '../../../base/index.ts';
-import { encodeGateway, gatewayKey } from '../../../sql/coordination/membership/gateway-records.ts';
 import type { SqlOptions } from '../../../sql/index.ts';
-import { changeKeys } from '../../../sql/metadata/metadata-transaction.ts';
 import { openTwoGateways } from './two-gateways.ts';
 
 const OLD = 'NOW() - INTERVAL 2 DAY';
@@ -218,23 +215,6 @@ test('expired rows that cannot be deleted are counted, and the rest of their bat
   await world.run(6000);
   assert.deepEqual(await history(), ['t finished 3 2 1']);
   assert.deepEqual(await rows("SELECT last_job_summary->'$.last_errno' FROM mysql.tidb_ttl_table_status"), ['1644']);
-});
-
-test('the TTL clause is ignored with a warning while an older gateway runs', async (t) => {
-  const { world, a, rows, run } = await open(t);
-  const lease = { registeredTs: 1n as Ts, leaseUntil: (2n ** 62n) as Ts, schemaVersion: 1000, acknowledged: [] };
-  const value = encodeGateway({
-    ...lease,
-    gatewayId: 'old',
-    serverId: 99,
-    address: 'old:4000',
-    featureVersion: FEATURES['row-expiry'] - 1,
-  });
-  await world.settle(changeKeys(a.storage, [{ key: gatewayKey('old'), value }]));
-  await world.run(1000);
-  await run(`CREATE TABLE t (at DATETIME) ${TTL}`);
-  assert.match((await rows('SHOW WARNINGS')).join(), /not all gateways support it yet/);
-  assert.deepEqual(await rows('SELECT * FROM mysql.tidb_ttl_table_status'), []);
 });
 
 test('a fractional TTL interval is refused, and one from an earlier version deletes nothing', async (t) => {

@@ -2,10 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { defined, FEATURES, type Ts } from '../../../base/index.ts';
-import { encodeGateway, gatewayKey } from '../../../sql/coordination/membership/gateway-records.ts';
+import { defined } from '../../../base/index.ts';
 import { openSql } from '../../../sql/index.ts';
-import { changeKeys } from '../../../sql/metadata/metadata-transaction.ts';
 import { clusterViewOf } from '../../../tikv-lite/client/cluster-view.ts';
 import { Stores } from '../../tikv-lite/client/stores.ts';
 import { SqlHarness } from '../support/sql-harness.ts';
@@ -29,29 +27,6 @@ test('AUTO_RANDOM and SHARD_ROW_ID_BITS use one shard per transaction, cover all
     const counts = `COUNT(DISTINCT ${id} >> 61), COUNT(DISTINCT txn, ${id} >> 61), COUNT(DISTINCT ${id} & (1 << 61) - 1)`;
     assert.deepEqual(await session.query(`SELECT ${counts} FROM d.${table}`), [['4', '40', '80']]);
   }
-  await gateways.close();
-});
-
-test('AUTO_RANDOM and SHARD_ROW_ID_BITS have no effect while a gateway does not support them', async () => {
-  const gateways = await openTwoGateways();
-  const { a, world } = gateways;
-  const lease = { registeredTs: 1n as Ts, leaseUntil: (2n ** 62n) as Ts, schemaVersion: 1000, acknowledged: [] };
-  const old = encodeGateway({
-    gatewayId: 'old',
-    serverId: 99,
-    address: 'old:4000',
-    ...lease,
-    featureVersion: FEATURES['sharded-ids'] - 1,
-  });
-  await world.settle(changeKeys(a.storage, [{ key: gatewayKey('old'), value: old }]));
-  const session = a.session();
-  await session.query('CREATE DATABASE d');
-  for (const definition of ['r (id BIGINT PRIMARY KEY AUTO_RANDOM)', 's (v INT) SHARD_ROW_ID_BITS = 2']) {
-    await session.query(`CREATE TABLE d.${definition}`);
-    assert.match(String(await session.query('SHOW WARNINGS')), /1618.*not all gateways support it yet/);
-    assert.doesNotMatch(String(await session.query(`SHOW CREATE TABLE d.${definition[0]}`)), /T!/);
-  }
-  await world.settle(changeKeys(a.storage, [{ key: gatewayKey('old'), value: undefined }]));
   await gateways.close();
 });
 

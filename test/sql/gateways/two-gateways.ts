@@ -50,14 +50,10 @@ class GatedStorage implements Storage {
     this.#storage = storage;
   }
 
-  /** Whether the stores are taken to be of a version that keeps prepared transactions. */
-  keepsPrepared = true;
-
   /** Each call waits at the gate, like a request for a timestamp. */
   get prepared(): PreparedTransactions {
     const prepared = defined(this.#storage.prepared, 'prepared transactions');
     return {
-      isSupported: () => this.keepsPrepared,
       commit: (locks, lastWrite) => Promise.resolve(this.currentTs()).then(() => prepared.commit(locks, lastWrite)),
       rollBack: (locks) => Promise.resolve(this.currentTs()).then(() => prepared.rollBack(locks)),
       release: (locks, commitTs) => Promise.resolve(this.currentTs()).then(() => prepared.release(locks, commitTs)),

@@ -210,19 +210,6 @@ test('the global read lock blocks XA COMMIT', async () => {
   await close();
 });
 
-test('with stores of an earlier version, XA PREPARE warns that the transaction is kept only in memory', async () => {
-  const { a, one, other, close } = await open();
-  a.storage.keepsPrepared = false;
-  await prepare(one);
-  assert.match((await one.query('SHOW WARNINGS'))[0]?.[2] ?? '', /only in the memory of this gateway/);
-  assert.deepEqual(await one.query('XA RECOVER'), RECOVERED);
-  await refused(other, "XA COMMIT 'x'", 1397);
-  await refused(other, 'DROP TABLE d.t', 1205);
-  await a.session().query("XA COMMIT 'x'");
-  assert.equal(await commonValue(other), 1);
-  await close();
-});
-
 test('an XA transaction that stays prepared for long is reported to the operator', async () => {
   const warnings: unknown[] = [];
   const warn = ({ xid }: { xid: string }): number => warnings.push(xid);

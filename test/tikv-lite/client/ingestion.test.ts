@@ -6,7 +6,6 @@ import { type IndexId, type Key, type KvPair, keyOf, NO_TS, type StoreId, type T
 import { indexRange } from '../../../engine/index.ts';
 import type { ReadOptions, Storage } from '../../../tikv-lite/index.ts';
 import { StoreKvService } from '../../../tikv-lite/txn/store-kv-service.ts';
-import { aStore } from '../../pd/support/fixtures.ts';
 import { bytes, text } from './cluster.ts';
 import { Stores } from './stores.ts';
 
@@ -57,14 +56,11 @@ test('bulk ingestion succeeds despite lost and repeated requests, a split, a lea
   for (const node of stores.cluster.nodes) assert.deepEqual(node.contents(history), [], 'no key has a second version');
 });
 
-test('ingestion falls back to a transaction on TiKV and on stores of an earlier version', async () => {
+test('ingestion falls back to a transaction on TiKV', async () => {
   const stores = await Stores.open({ seed: 5, stores: 1 });
-  const tikv = stores.client(stores.pd, { isTikv: true });
-  await stores.world.settle(stores.pd.putStore(aStore(9 as StoreId, { version: '8.5.0+shoal.3' })));
-  for (const { storage, wire } of [tikv, stores.client()]) {
-    await stores.world.settle(ingest(storage, PAIRS.slice(0, 3), false));
-    assert.deepEqual([wire.calls.get('ingest'), wire.calls.get('prewrite')], [undefined, 1]);
-  }
+  const { storage, wire } = stores.client(stores.pd, { isTikv: true });
+  await stores.world.settle(ingest(storage, PAIRS.slice(0, 3), false));
+  assert.deepEqual([wire.calls.get('ingest'), wire.calls.get('prewrite')], [undefined, 1]);
 });
 
 test('a transaction that lost its lock on an unused unique key does not overwrite a bulk-loaded entry', async () => {

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { keyOf, type StoreId } from '../../../base/index.ts';
-import { aStore } from '../../pd/support/fixtures.ts';
+import { keyOf } from '../../../base/index.ts';
 import { text } from './cluster.ts';
 import { Stores } from './stores.ts';
 
@@ -29,11 +28,4 @@ test('a value above 6 MiB is refused on TiKV, with its size and the limit', asyn
   const message = `${7 << 20} bytes, but the limit is ${6 << 20} bytes on TiKV`;
   await assert.rejects(stores.write(storage, { a: 'v'.repeat(7 << 20) }), { kind: 'too-large', key: 'a', message });
   assert.equal(wire.calls.get('prewrite'), undefined);
-});
-
-test('a value above 6 MiB is refused while a store of an earlier version is in the cluster', async () => {
-  const stores = await Stores.open({ seed: 11, stores: 1 });
-  await stores.world.settle(stores.pd.putStore(aStore(9 as StoreId, { version: '8.5.0+shoal.3' })));
-  const { storage } = stores.client();
-  await assert.rejects(stores.write(storage, { a: 'v'.repeat(7 << 20) }), /until all stores are upgraded/);
 });

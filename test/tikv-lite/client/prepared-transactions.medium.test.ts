@@ -3,9 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { defined, NEWEST_FEATURE_VERSION, NO_TS, pause, type StoreId, type Ts } from '../../../base/index.ts';
-import { ClusterFeatures } from '../../../tikv-lite/client/cluster-features.ts';
 import type { PreparedLocks, Transaction } from '../../../tikv-lite/index.ts';
-import { aStore } from '../../pd/support/fixtures.ts';
 import { bytes, key, openCluster, read, text, write } from './cluster.ts';
 import { Stores } from './stores.ts';
 
@@ -67,7 +65,7 @@ for (const isTikvOnly of [false, true]) {
     await world.settle(stores.pd.ask({ kind: 'activate-features', version: NEWEST_FEATURE_VERSION }));
     const [slow, { storage: other }] = [stores.client(), stores.client()];
     await stores.write(other, { a: 'old' });
-    await world.settle(Promise.resolve(slow.storage.prepared.isSupported()));
+    await world.settle(slow.storage.features.refresh());
     const transaction = await stores.begin(slow.storage);
     transaction.put(key('a'), bytes('new'));
     const locks = await world.settle(prepare(transaction));
@@ -152,16 +150,4 @@ test('a change feed blocked by one prepared transaction also raises the minimum 
   await cluster.world.run(1000);
   const pushed = await cluster.world.settle(cluster.storage.resolveLocks({ start: key('') }, started[0] ?? NO_TS));
   assert.deepEqual([...new Set(pushed.map(({ startTs }) => startTs))], started);
-});
-
-test('a cluster feature is enabled once all stores, except removed ones, report support for it', async () => {
-  const current = { ...aStore(1 as StoreId), version: '8.5.0+shoal.1' };
-  let earlier = aStore(2 as StoreId);
-  const features = new ClusterFeatures({
-    getAllStores: async () => [current, earlier],
-    ask: () => assert.fail('a PD of that time has no feature version'),
-  });
-  assert.equal(await features.isActive('durable-xa'), false);
-  earlier = { ...earlier, state: 'tombstone' };
-  assert.equal(await features.isActive('durable-xa'), true);
 });

@@ -43,7 +43,6 @@ export interface ClusterOptions {
   readonly features?: ActiveFeatures | undefined;
   /** Default: so small that logs are truncated all the time. */
   readonly segmentBytes?: number | undefined;
-  readonly largeEntries?: (() => boolean | undefined) | undefined;
 }
 
 export class StoreNode {
@@ -86,7 +85,6 @@ export class StoreNode {
       segmentBytes: cluster.options.segmentBytes ?? 1 << 18,
       cacheBytes: 0,
       features: cluster.options.features,
-      largeEntries: cluster.options.largeEntries,
       maxProposalBytes: cluster.options.maxProposalBytes,
       openEngine: () => Promise.resolve(this.engine.open()),
       openLog: async (options) => (this.#log = await openRaftLog(options)),

@@ -2,10 +2,9 @@ import assert from 'node:assert/strict';
 import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { keyOf, type PeerId, type RegionId, realEnv } from '../../../base/index.ts';
+import { type RegionId, realEnv } from '../../../base/index.ts';
 import type { Entry } from '../../../raft/index.ts';
 import { StoreError } from '../../../tikv-lite/index.ts';
-import { checkpointItems } from '../../../tikv-lite/raftstore/checkpoint.ts';
 import type { RaftLog } from '../../../tikv-lite/raftstore/log/raft-log.ts';
 import { openRaftLog, readRaftLog } from '../../../tikv-lite/raftstore/log/replay.ts';
 import { SimulatedWorld } from '../../simulation/env/index.ts';
@@ -262,30 +261,6 @@ test('a log whose newest segment lost all its records accepts new writes and reo
   const again = await world.settle(openRaftLog(options));
   assert.equal(again.region(ONE).lastIndex, last);
   assert.equal(again.region(ONE).termAt(last), 2);
-});
-
-test('a larger checkpoint lowers the maximum entry size, so that both fit into a segment', async () => {
-  const directory = await temporaryDirectory();
-  const log = await open(directory.path);
-  await log.write(checkpointItems([]));
-  const alone = log.maxEntryBytes;
-  const range = { start: keyOf('k'.repeat(4000)) };
-  await log.write(
-    checkpointItems(
-      Array.from({ length: 20 }, (_, i) => ({
-        state: 'tombstone' as const,
-        region: { regionId: (i + 1) as RegionId, range, epoch: { confVer: 1, version: 1 }, peers: [] },
-        peerId: 1 as PeerId,
-        index: 0,
-        term: 0,
-      })),
-    ),
-  );
-  assert.ok(log.maxEntryBytes < alone);
-  await log.settled();
-  assert.ok(log.maxEntryBytes <= log.availableBytes, 'the largest entry fits into an empty segment');
-  await log.close();
-  await directory.remove();
 });
 
 test('a last record that ends in a long run of zeros is not taken for a torn one', async () => {

@@ -35,7 +35,6 @@ async function open() {
     };
     return { state, lock, lockRange, end: () => world.settle(Promise.resolve(transaction.rollback())) };
   };
-  await world.settle(storage.prepared.isSupported() as Promise<boolean>);
   return { world, begin };
 }
 

@@ -91,13 +91,12 @@ export class CommitState {
   async requireValueSizes(): Promise<void> {
     const { buffer } = this.committing;
     if (buffer.longestValue <= MAX_REMOTE_VALUE_BYTES) return;
-    // This may ask PD, so it is done only for large values.
-    const hasLargeValues = await this.context.hasLargeValues();
+    const { hasLargeValues } = this.context;
     const maxBytes = hasLargeValues ? MAX_VALUE_BYTES : MAX_REMOTE_VALUE_BYTES;
     const key = buffer.keyOfValueAbove(maxBytes);
     if (key === undefined) return;
     let message = `${buffer.get(key)!.value!.length} bytes, but the limit is ${maxBytes} bytes`;
-    if (!hasLargeValues) message += this.context.isTikv ? ' on TiKV' : ' until all stores are upgraded';
+    if (!hasLargeValues) message += ' on TiKV';
     throw new TransactionError('too-large', message, key);
   }
 

@@ -46,7 +46,7 @@ function commitMutations(committing: CommittingTransaction, mutations: Mutations
 }
 
 function mayIngest({ context, buffer }: CommittingTransaction, mutations: readonly Mutation[]): boolean {
-  if (!context.ingests() || buffer.longestValue > MAX_REMOTE_VALUE_BYTES) return false;
+  if (!context.ingests || buffer.longestValue > MAX_REMOTE_VALUE_BYTES) return false;
   return mutations.every(({ op }) => op === 'put' || op === 'insert');
 }
 

@@ -63,7 +63,7 @@ export class TransactionLocks implements TransactionRangeLocks {
     this.writesNewKeys = options.writesNewKeys === true;
     this.waiter = new LockWaiter(context, options);
     this.features = options.features ?? BASELINE_FEATURES;
-    this.areLocked = this.features.has('range-locks') && context.hasRangeLocks();
+    this.areLocked = context.hasRangeLocks;
     this.#lockWaitTimeoutMs = options.lockWaitTimeoutMs;
   }
 

@@ -137,13 +137,6 @@ export class RaftLog {
     return this.#currentSegment().id;
   }
 
-  /** The largest entry that fits into an empty segment together with the reserved overhead. */
-  get maxEntryBytes(): number {
-    const { segmentBytes } = this.#options;
-    const beside = SEGMENT_OVERHEAD_BYTES + 2 * this.#checkpointBytes;
-    return Math.max(0, Math.min((segmentBytes * 3) / 4, segmentBytes - beside) - RESERVE_BYTES);
-  }
-
   /**
    * Replaces the spare segment with a larger one for an oversized entry. No other entry may have space reserved.
    * Returns false if there is no spare or it is large enough.

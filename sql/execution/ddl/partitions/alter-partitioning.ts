@@ -2,7 +2,6 @@
 
 import { type ColumnInfo, sqlErrors, type TableInfo } from '../../../../engine/index.ts';
 import type * as ddl from '../../../../parser/index.ts';
-import { columnarReplicasOf } from '../../../schema/catalog/columnar-replicas.ts';
 import { partitionFunction } from '../../../schema/partition/partition-function.ts';
 import type { DdlContext } from '../ddl-context.ts';
 import { withIndexScopes } from './index-scope.ts';
@@ -48,12 +47,4 @@ export function checkPartitionedChange(before: TableInfo, after: TableInfo): voi
   }
   checkMayHavePartitions(after);
   checkPartitioning(after, { ...partitioning });
-}
-
-/** Throws 1235 if the change combines partitions with a columnar replica, and not all gateways support that. */
-export async function checkPartitionedReplica(context: DdlContext, before: TableInfo, after: TableInfo): Promise<void> {
-  const hasBoth = (table: TableInfo): boolean => table.partitioning !== undefined && columnarReplicasOf(table) > 0;
-  if (!hasBoth(after) || hasBoth(before) || (await context.catalog.features.isActive('partitioned-columnar-replicas')))
-    return;
-  throw sqlErrors.notSupportedYet('a columnar replica of a partitioned table before all gateways are upgraded');
 }

@@ -23,11 +23,7 @@ import type * as ddl from '../../../../parser/index.ts';
 import type { Expression } from '../../../../parser/index.ts';
 import { expressionText } from '../../../planning/binder/expression-text.ts';
 import { bindRowExpression } from '../../../planning/binder/table-expression.ts';
-import {
-  binlogSettingsKey,
-  hasEventFormat,
-  MIN_FORMAT_FOR_PARTITIONS,
-} from '../../../schema/catalog/binlog-records.ts';
+import { binlogHas, binlogSettingsKey } from '../../../schema/catalog/binlog-records.ts';
 import { bindPartitionExpression } from '../../../schema/partition/partition-expression.ts';
 import { isUniqueAcrossPartitions, partitionFunction } from '../../../schema/partition/partition-function.ts';
 import { MAXVALUE, valueText } from '../../../schema/partition/partition-value.ts';
@@ -281,16 +277,15 @@ export function checkUniqueKeys(table: TableInfo, partitioning: PartitioningInfo
 }
 
 /**
- * Returns the clause, or undefined with a warning while some gateway is too old to support partitions. The table is
+ * Returns the clause, or undefined with a warning while the binlog's format is too old for partitions. The table is
  * then not partitioned.
  */
 export async function partitioningIfSupported(
   { catalog, statement }: DdlContext,
   node: ddl.Partitioning,
 ): Promise<ddl.Partitioning | undefined> {
-  const canBeLogged = hasEventFormat(await catalog.storage.getLatest(binlogSettingsKey), MIN_FORMAT_FOR_PARTITIONS);
-  if (canBeLogged && (await catalog.features.isActive('partitions'))) return node;
-  const what = 'PARTITION BY while a server of an earlier version is in the cluster';
+  if (binlogHas(await catalog.storage.getLatest(binlogSettingsKey), 'logged-partitions')) return node;
+  const what = 'PARTITION BY before all binlog nodes are upgraded';
   reportAsWarning(statement, sqlErrors.notSupportedYet(what));
   return undefined;
 }

@@ -28,8 +28,6 @@ async function runRecovery(
   context: DdlContext,
   edit: (schema: SchemaEdit, recovery: SchemaObjectRecovery) => Promise<void>,
 ): Promise<number> {
-  if (!(await context.catalog.features.isActive('flashback')))
-    throw sqlErrors.notSupportedYet('FLASHBACK before all gateways are upgraded');
   const { tables, warnings } = await changeSchema(context, async (schema) => {
     const recovery = new SchemaObjectRecovery(context, schema, await readPolicies(schema.transaction));
     await edit(schema, recovery);

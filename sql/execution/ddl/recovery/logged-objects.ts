@@ -18,10 +18,9 @@ import { readStoredValues } from '../../../coordination/ids/stored-counter.ts';
 import { viewDatabase } from '../../../planning/binder/bind-view.ts';
 import { parserModeFor } from '../../../planning/binder/parsed-program.ts';
 import {
+  binlogHas,
   binlogSettingsKey,
   type DdlMetadataRecord,
-  hasEventFormat,
-  MIN_FORMAT_FOR_TABLE_RECOVERY,
   putBinlogMetadata,
   type RecoveredRowsRecord,
 } from '../../../schema/catalog/binlog-records.ts';
@@ -76,7 +75,7 @@ export async function logRecoveredObjects(
 ): Promise<readonly SqlError[]> {
   if (changeNotes === undefined || changeNotes.transaction?.isHidden === true) return [];
   const { transaction } = schema;
-  if (!hasEventFormat(await transaction.get(binlogSettingsKey), MIN_FORMAT_FOR_TABLE_RECOVERY))
+  if (!binlogHas(await transaction.get(binlogSettingsKey), 'logged-recovery'))
     throw sqlErrors.notSupportedYet('recovering tables before all binlog nodes are upgraded');
   const catalog = schema.edited();
   const { databases = [], tables = [], programs = [], refilled = [] } = objects;

@@ -75,8 +75,6 @@ export class ObjectRestore {
   /** Refuses what can be refused before the backup is read. */
   async checkNames(): Promise<void> {
     const { catalog } = this.#context;
-    if (!(await catalog.features.isActive('flashback')))
-      throw sqlErrors.notSupportedYet('RESTORE of single databases and tables before all gateways are upgraded');
     for (const side of ['from', 'to'] as const) {
       const names = this.#items.map((item) => nameText(item[side]));
       const twice = this.#items[names.findIndex((name, at) => names.indexOf(name) !== at)]?.[side];

@@ -18,18 +18,15 @@ function slowDown(cluster: Cluster, factor: number): void {
   for (const { machine } of cluster.nodes) machine.disk.slowdown = factor;
 }
 
-test('a large entry is proposed only if all stores support it', async () => {
-  let isSupported: boolean | undefined;
-  const cluster = await Cluster.start({ seed: 3, stores: 3, largeEntries: () => isSupported });
+test('an entry above the limit is rejected', async () => {
+  const cluster = await Cluster.start({ seed: 3, stores: 1 });
   const leader = await cluster.untilLed(FIRST_REGION);
-  const propose = () => cluster.world.settle(leader.propose([{ kind: 'put', key: KEY, value: VALUE }]));
-  await assert.rejects(propose(), { kind: 'server-is-busy' });
-  isSupported = false;
-  await assert.rejects(propose(), { kind: 'raft-entry-too-large' });
+  const proposed = leader.propose([{ kind: 'put', key: KEY, value: Buffer.alloc(73 << 20) }]);
+  await assert.rejects(cluster.world.settle(proposed), { kind: 'raft-entry-too-large' });
 });
 
 test('a large entry that takes the disks longer than an election timeout causes no election, and survives a power cut', async () => {
-  const cluster = await Cluster.start({ seed: 3, stores: 3, largeEntries: () => true });
+  const cluster = await Cluster.start({ seed: 3, stores: 3 });
   const leader = await cluster.untilLed(FIRST_REGION);
   const { term } = leader;
   let votes = 0;
@@ -50,7 +47,7 @@ test('a large entry that takes the disks longer than an election timeout causes 
 });
 
 test('a value of 68 MiB reaches a new replica in a snapshot', async () => {
-  const cluster = await Cluster.start({ seed: 3, stores: 2, voters: [1], largeEntries: () => true });
+  const cluster = await Cluster.start({ seed: 3, stores: 2, voters: [1] });
   const value = Buffer.alloc(68 << 20, 'v');
   const leader = await cluster.untilLed(FIRST_REGION);
   await cluster.world.settle(leader.propose([{ kind: 'put', key: KEY, value }]));
