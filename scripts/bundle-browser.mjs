@@ -32,14 +32,10 @@ const ABSENT_MODULES = new Map([
 
 /** Files that need a cluster or a helper process, each with the name that other files import from it. */
 const SERVER_FILES = new Map([
-  [join(root, 'sql', 'coordination', 'schema-sync.ts'), 'SchemaSync'],
-  [join(root, 'sql', 'session', 'cluster', 'cluster-globals.ts'), 'ClusterGlobals'],
-  [join(root, 'sql', 'coordination', 'locks', 'cluster-user-locks.ts'), 'ClusterUserLocks'],
+  [join(root, 'sql', 'gateway-deployment.ts'), 'openGateway'],
   [join(root, 'sql', 'columnar', 'columnar-replicas.ts'), 'ColumnarReplicas'],
   [join(root, 'sql', 'columnar', 'columnar-queries.ts'), 'ColumnarQueries'],
   [join(root, 'sql', 'offload', 'offload.ts'), 'QueryOffloader'],
-  [join(root, 'sql', 'coordination', 'ids', 'counter-owners.ts'), 'CounterOwners'],
-  [join(root, 'sql', 'coordination', 'membership', 'feature-upgrade.ts'), 'FeatureUpgrade'],
   [join(root, 'sql', 'columnar', 'columnar-router.ts'), 'ColumnarRouter'],
   [join(root, 'sql', 'columnar', 'nodes', 'columnar-nodes.ts'), 'ColumnarNodes'],
 ]);

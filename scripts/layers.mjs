@@ -92,6 +92,7 @@ const SUBFOLDER_ORDER = {
     'background',
     'infoschema',
   ],
+  'sql/coordination': ['membership', 'locks', 'settings', 'ids'],
   'sql/schema': ['catalog', 'temporary', 'partition', 'placement', 'table', 'statistics', 'privilege'],
   'sql/planning': ['plan', 'optimizer', 'binder'],
   'sql/protocol': ['mysql', 'flight', 'http'],

@@ -2,7 +2,6 @@
 
 import type { Env, ValueOrPromise } from '../base/index.ts';
 import type { TableInfo } from '../engine/index.ts';
-import { openClusterClock } from '../tikv-lite/index.ts';
 import { DdlJobRunner } from './background/ddl-job-runner.ts';
 import { type EventFailureListener, EventScheduler } from './background/event-scheduler.ts';
 import { ChannelRunner } from './background/replica/channel-runner.ts';
@@ -13,34 +12,24 @@ import { ColumnarReplicas, type ColumnarSettings } from './columnar/columnar-rep
 import { ColumnarRouter } from './columnar/columnar-router.ts';
 import { ColumnarNodes, type ColumnarNodesOptions } from './columnar/nodes/columnar-nodes.ts';
 import { SqlPlanner } from './compiler/sql-planner.ts';
-import type { SequencerLink } from './coordination/ids/sequencer-link.ts';
-import { FeatureUpgrade, type FeatureUpgradeOptions } from './coordination/membership/feature-upgrade.ts';
-import { SchemaSync } from './coordination/schema-sync.ts';
+import type { FeatureUpgrade } from './coordination/membership/feature-upgrade.ts';
+import { openSingleServer, type SingleServerOptions } from './deployment.ts';
+import { type GatewayOptions, openGateway } from './gateway-deployment.ts';
 import { createVirtualSchemas } from './infoschema/virtual-schemas.ts';
-import { capabilitiesOf } from './metadata/storage-capabilities.ts';
 import type { HelperSettings } from './offload/helper-pool.ts';
 import { QueryOffloader } from './offload/offload.ts';
-import { Catalog } from './schema/catalog/catalog.ts';
+import type { Catalog } from './schema/catalog/catalog.ts';
 import { allTables } from './schema/catalog/catalog-snapshot.ts';
 import { PlacementSync } from './schema/placement/placement-sync.ts';
 import { StatisticsManager } from './schema/statistics/statistics-manager.ts';
-import { recoverIdCounters } from './schema/table/resume-ids.ts';
 import { applyRestoredSettings, followSettings } from './session/dispatch/load-settings.ts';
-import { addressOf, openServerContext, type SessionLayerOptions } from './session/dispatch/open-server-context.ts';
+import { openServerContext } from './session/dispatch/open-server-context.ts';
 import { SqlSessionFactory } from './session/dispatch/session-factory.ts';
 import { SlotTracker } from './session/replication/slot-tracker.ts';
 import type { ServerContext } from './session/state/server-context.ts';
 import type { StreamDecoder } from './statement/source-stream.ts';
 
-export interface SqlOptions extends SessionLayerOptions {
-  /** The active feature version of a single server. The default is the newest. */
-  readonly featureVersion?: number | undefined;
-  /** Keeps a cluster at its feature version for as long as this gateway runs. */
-  readonly holdsUpgrade?: boolean | undefined;
-  /** Returns the feature versions of the cluster's binlog nodes. */
-  readonly binlogVersions?: FeatureUpgradeOptions['binlogVersions'];
-  /** On TiKV, the direct calls for the ids of other gateways' counters. Without it, each call is a commit. */
-  readonly sequencerLink?: SequencerLink | undefined;
+export interface SqlOptions extends SingleServerOptions, GatewayOptions {
   readonly onEventFailure?: EventFailureListener | undefined;
   readonly onBackfillFailure?: BackfillFailureListener | undefined;
   /** Creates the decoder for a connection to a replication source. Without it, this server cannot be a replica. */
@@ -90,45 +79,16 @@ function openColumnarNodes(
   return new ColumnarNodes({ env, catalog, ...links, helpers });
 }
 
-/** Loads the catalog. A gateway also registers, and finishes an upgrade if it was the last process to be replaced. */
-async function openCatalog(
-  options: SqlOptions,
-): Promise<{ readonly catalog: Catalog; readonly sync?: SchemaSync; readonly upgrade?: FeatureUpgrade }> {
-  const { env, storage, featureVersion, binlogVersions, logger } = options;
-  const { clock, timers } = env;
-  if (options.isShared !== true) return { catalog: await Catalog.open(storage, { clock, timers, featureVersion }) };
-  const sync = new SchemaSync(env, storage, addressOf(options));
-  sync.logger = logger;
-  sync.sequencerLink = options.sequencerLink;
-  sync.holdsUpgrade = options.holdsUpgrade === true;
-  const catalog = await Catalog.open(storage, { clock, timers, sync });
-  const pd = capabilitiesOf(storage).hasPdExtensions ? options.cluster : undefined;
-  const upgrade = new FeatureUpgrade({ env, storage, pd, binlogVersions, logger });
-  try {
-    await upgrade.start();
-    // Reading the records again makes a new version known to the first statement.
-    await sync.gateways();
-  } catch (error) {
-    await upgrade.close();
-    await catalog.close();
-    throw error;
-  }
-  return { catalog, sync, upgrade };
-}
-
 /** Loads the catalog, accounts and persisted variables. A new store gets the account root@localhost. */
 export async function openSql(given: SqlOptions): Promise<SqlLayer> {
-  // No part of the layer gets the machine's wall clock.
-  const clock = await openClusterClock(given.env.clock, given.isShared === true ? given.storage : undefined);
-  const options = { ...given, env: { ...given.env, clock } };
-  const { env, storage } = options;
-  const { catalog, sync, upgrade } = await openCatalog(options);
-  if (sync === undefined) await recoverIdCounters(catalog, env.clock);
-  const cluster = options.isShared === true ? options.cluster : undefined;
-  catalog.cluster = cluster;
-  const placement = new PlacementSync(env, catalog, cluster);
-  const shared = { ...options, storage: catalog.storage };
-  const statistics = await StatisticsManager.open({ env, catalog, isShared: sync !== undefined });
+  const deployment = await (given.isShared === true ? openGateway(given) : openSingleServer(given));
+  const { env, catalog, regions, upgrade } = deployment;
+  const options = { ...given, env };
+  const { storage } = options;
+  await deployment.recoverIds();
+  catalog.cluster = regions;
+  const placement = new PlacementSync(env, catalog, regions);
+  const statistics = await StatisticsManager.open({ env, catalog, isShared: catalog.isShared });
   const { helpers } = options;
   const tableRows = (tableId: number): number => catalog.statistics.rows(tableId) ?? 0;
   const offload = helpers && new QueryOffloader(env, helpers, tableRows);
@@ -147,9 +107,9 @@ export async function openSql(given: SqlOptions): Promise<SqlLayer> {
   const columns = replicas && new ColumnarRouter(replicas, nodes, tableRows);
   const queries = columns && new ColumnarQueries(columns, offload, tableRows, options.logger);
   const context = await openServerContext(
-    { ...shared, columnarStatus: columns },
+    { ...options, storage: catalog.storage, columnarStatus: columns },
     new SqlPlanner(catalog, statistics, columns),
-    sync,
+    deployment,
     queries ?? offload,
   );
   await followSettings(context);
@@ -184,7 +144,7 @@ export async function openSql(given: SqlOptions): Promise<SqlLayer> {
     reload: async () => {
       await catalog.reload();
       for (const table of allTables(catalog.snapshot().databases)) catalog.ids.forgetTable(table);
-      if (sync === undefined) await recoverIdCounters(catalog, env.clock);
+      await deployment.recoverIds();
       await applyRestoredSettings(context);
       await statistics.reload();
     },
@@ -201,7 +161,7 @@ export async function openSql(given: SqlOptions): Promise<SqlLayer> {
       replicas?.close();
       await context.logSettings?.kinds.waitForIdAssignment();
       offload?.close();
-      await context.settings?.close();
+      await context.settings.close();
       await statistics.close();
       await catalog.close();
       await context.logs.close();

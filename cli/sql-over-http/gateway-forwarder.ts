@@ -13,10 +13,10 @@ import { connect, type Socket } from 'node:net';
 import { connect as connectTls, TLSSocket } from 'node:tls';
 import { type Address, type Logger, LruCache, type Random, reportIfBug } from '../../base/index.ts';
 import {
-  type GatewayGroup,
   type HttpForwarder,
   type HttpHeaders,
   type HttpPeer,
+  type HttpPeers,
   IDEMPOTENCY_HEADER,
   RequestError,
 } from '../../sql/index.ts';
@@ -34,7 +34,7 @@ const CONNECT_TIMEOUT_MS = 5000;
 const IDLE_SOCKET_MS = 30_000;
 
 export interface ForwarderOptions {
-  readonly gateways: GatewayGroup;
+  readonly gateways: HttpPeers;
   readonly certificate: ServerCertificate;
   readonly random: Random;
   readonly log: Logger;

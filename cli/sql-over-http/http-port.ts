@@ -75,7 +75,8 @@ export async function openHttpPort(
   const timeZone = httpTimeZoneOf(settings['time-zone']);
   if (timeZone === undefined)
     throw new ConfigError(`http.time-zone must be a time zone or "global", not "${settings['time-zone']}"`);
-  const { gateways, globals } = sql.context;
+  const { globals } = sql.context;
+  const gateways = sql.context.gateways.httpPeers;
   const forwarder = gateways && opened.add(new GatewayForwarder({ gateways, certificate, random: env.random, log }));
   const endpoint = opened.add(
     new HttpEndpoint({

@@ -13,7 +13,7 @@ import { PdObserver } from '../reports/pd-health.ts';
 import type { MetricReport, Sample } from '../reports/samples.ts';
 import { historyOf, loadOf } from './graphs.ts';
 import { heatMapOf } from './heat-map.ts';
-import { gatewayReports, MemberHistories } from './member-reports.ts';
+import { MemberHistories } from './member-reports.ts';
 import { TtlCachedResult } from './shared-result.ts';
 import { memberOf, roleOf } from './topology.ts';
 
@@ -45,7 +45,7 @@ export class ClusterMonitor {
   constructor(env: Env, sql: SqlLayer) {
     this.#env = env;
     this.#sql = sql;
-    this.#isCluster = sql.context.gateways !== undefined;
+    this.#isCluster = sql.catalog.isShared;
     this.#pd = new PdObserver(defined(sql.context.cluster, 'a server with a dashboard has a PD'), env.timers);
     this.#gateways = new LastKnownValue<readonly MemberReport[]>(env.timers, GATEWAY_REPORTS_TIMEOUT_MS, []);
     this.#backupProblems = new LastKnownValue<readonly Problem[]>(env.timers, GATEWAY_REPORTS_TIMEOUT_MS, []);
@@ -135,19 +135,17 @@ export class ClusterMonitor {
   /** Gateways reach each other through the stores, so during an outage there is only this gateway's report. */
   async #gatewayReports(request: DetailRequest): Promise<RefreshResult<readonly MemberReport[]>> {
     const { context } = this.#sql;
-    const all = await this.#gateways.refresh(() => gatewayReports(context, request));
+    const all = await this.#gateways.refresh(() => context.gateways.reports(request));
     if (all.error === undefined) return all;
-    return {
-      value: await gatewayReports({ members: context.members, address: context.address, gateways: undefined }, request),
-      error: all.error,
-    };
+    const own = await context.members?.own(request);
+    return { value: own === undefined ? [] : [{ ...own, instance: context.address }], error: all.error };
   }
 
   #collectHeatMapSamples(): Promise<unknown> {
     const { context } = this.#sql;
     const collect = async (sinceMs: number): Promise<readonly MemberReport[]> => {
       const request = { topic: 'heat', sinceMs };
-      return this.#isCluster ? ((await context.members?.others(request)) ?? []) : gatewayReports(context, request);
+      return this.#isCluster ? ((await context.members?.others(request)) ?? []) : context.gateways.reports(request);
     };
     return this.#heatMapHistories.update(this.#env.clock.nowMs(), collect);
   }

@@ -1,29 +1,19 @@
 /** Collects the reports of the cluster's processes, and keeps the histories that they contain. */
 
 import { LruCache } from '../../base/index.ts';
-import type { DetailRequest, MemberReport, ServerContext } from '../../sql/index.ts';
+import type { MemberReport, ServerContext } from '../../sql/index.ts';
 import { HISTORY_RETENTION_MS } from '../reports/samples.ts';
 
 const MAX_MEMBERS = 512;
 /** A request overlaps the previous one by this much, which covers the differences between the members' clocks. */
 const CLOCK_SKEW_MARGIN_MS = 30_000;
 
-type Cluster = Pick<ServerContext, 'members' | 'gateways' | 'address'>;
-
-export async function gatewayReports(
-  { members, gateways, address }: Cluster,
-  request: DetailRequest,
-): Promise<readonly MemberReport[]> {
-  if (gateways !== undefined) return gateways.reports(request);
-  return members === undefined ? [] : [{ ...(await members.own(request)), instance: address }];
-}
-
 /** Returns the details of each gateway that responds and knows the topic. */
 export async function gatewayDetails<Details>(
-  cluster: Cluster,
+  { gateways }: Pick<ServerContext, 'gateways'>,
   topic: string,
 ): Promise<readonly (readonly [gateway: string, details: Details])[]> {
-  const reports = await gatewayReports(cluster, { topic, sinceMs: 0 });
+  const reports = await gateways.reports({ topic, sinceMs: 0 });
   return reports.flatMap(({ instance, details }) =>
     details === undefined ? [] : [[instance, details as Details] as const],
   );

@@ -130,8 +130,7 @@ export class EventScheduler {
     const startedAt = Math.floor(Math.min(this.#started.wallMs, nowMs - uptimeMs) / 1000);
     this.#hasWaitingEvents = false;
     for (const enabled of this.#dueEvents(now)) {
-      if (this.#pollTask.isClosed || globals.get(EVENT_SCHEDULER_VARIABLE) !== 'ON' || settings?.areCurrent() === false)
-        return;
+      if (this.#pollTask.isClosed || globals.get(EVENT_SCHEDULER_VARIABLE) !== 'ON' || !settings.areCurrent()) return;
       if (this.#runningEvents.size >= MAX_RUNNING_EVENTS) {
         this.#hasWaitingEvents = true;
         this.#warn(enabled.info, `${MAX_RUNNING_EVENTS} scheduled events are running; others wait until one ends`);

@@ -37,7 +37,7 @@ const LOCK_CONFLICTS: ReadonlySet<number> = new Set([1205, 1213]);
 
 /** Returns why the variables of this server forbid row expiry at the moment, or undefined if they allow it. */
 function pauseReasonFromVariables({ globals, env, settings }: ServerContext): string | undefined {
-  if (settings?.areCurrent(0) === false) return 'the schema lease has expired';
+  if (!settings.areCurrent(0)) return 'the schema lease has expired';
   if (globals.number('tidb_ttl_job_enable') === 0) return 'tidb_ttl_job_enable is OFF';
   if (globals.number('read_only') === 1 || globals.number('super_read_only') === 1) return 'the server is read-only';
   return isInTtlWindow(globals, env.clock.nowMs()) ? undefined : 'outside the schedule window';
@@ -51,7 +51,7 @@ export async function readTtlPauses(
   const reason = pauseReasonFromVariables(server);
   if (reason !== undefined) return () => reason;
   // A source's binlog, like the one that a restore replays, already contains the deletes of expired rows.
-  const holder = await (server.clusterLocks ?? server.userLocks).holder(RESTORE_LOCK.name);
+  const holder = await server.userLocks.holder(RESTORE_LOCK.name);
   if (holder === RESTORE_LOCK.connectionId) return () => 'a RESTORE is running';
   const { storage } = server;
   const channels = await readChannels(storage.snapshot(await storage.currentTs()));

@@ -137,8 +137,10 @@ export class SqlPlanner implements StatementPlanner {
 
   reloadSchemaAt(ts: Ts): Promise<CatalogSnapshot> | undefined {
     const { catalog } = this;
-    if (!catalog.isShared) return undefined;
-    return catalog.reload().then((newest) => (newest.since <= ts ? newest : catalog.snapshotAt(ts)));
+    return catalog.versions.catchUp()?.then(() => {
+      const newest = catalog.snapshot();
+      return newest.since <= ts ? newest : catalog.snapshotAt(ts);
+    });
   }
 
   /** Returns the catalog that holds a table's ids and statistics. */
@@ -324,7 +326,7 @@ export class SqlPlanner implements StatementPlanner {
         const isPoint = prepared.context.warnings.length === 0;
         const plan =
           (isPoint ? pointSelect(prepared) : undefined) ??
-          withReplanCheck(new SelectPlan(prepared).withMetadataLocks(this.catalog.metadataLocks), values);
+          withReplanCheck(new SelectPlan(prepared).withMetadataLocks(this.catalog.locks.metadataLocks), values);
         return this.#mayUseColumnarReplica(prepared) ? this.#withReplicaReplanCheck(plan, epoch) : plan;
       }
       case 'insert': {
@@ -539,7 +541,7 @@ export class SqlPlanner implements StatementPlanner {
   }
 
   schemaBehind({ pinned, hasRead, owner }: OlderSnapshotTransaction): CatalogSnapshot {
-    const hasWritten = (tableId: number): boolean => this.catalog.metadataLocks.holdsSharedLock(owner, tableId);
+    const hasWritten = (tableId: number): boolean => this.catalog.locks.metadataLocks.holdsSharedLock(owner, tableId);
     return new TransactionSchema(this.catalog.snapshot(), { pinned, hasRead, hasWritten });
   }
 

@@ -139,7 +139,7 @@ function* lockWaits(reports: TransactionReports): Generator<VirtualRow> {
 
 async function metadataLocks(context: VirtualContext): Promise<VirtualRow[]> {
   const { gateways, processes } = context.server;
-  const others = (await gateways?.otherMetadataLocks()) ?? [];
+  const others = await gateways.otherMetadataLocks();
   const own = processes.all().flatMap((process) => process.metadataLocks());
   return [...own, ...others].filter(visibleProcessFilter(context)).map((lock) => ({
     OBJECT_TYPE: lock.objectType,

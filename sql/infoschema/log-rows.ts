@@ -72,10 +72,7 @@ async function slowQueries(context: VirtualContext): Promise<VirtualRow[]> {
 }
 
 async function clusterSlowQueries(context: VirtualContext): Promise<VirtualRow[]> {
-  const { gateways, logs, address } = context.server;
-  const all =
-    (await gateways?.slowStatements()) ??
-    (await logs.slow.statements()).map((entry) => ({ instance: address, ...entry }));
+  const all = await context.server.gateways.slowStatements();
   return all
     .filter(visibleProcessFilter(context))
     .map(({ instance, ...entry }) => ({ INSTANCE: instance, ...slowQueryRow(entry, context) }));

@@ -14,7 +14,7 @@ async function fetchMemberReports({ server, statement }: VirtualContext): Promis
   if (!statement.access.hasGlobalPrivilege('PROCESS')) throw sqlErrors.specificAccessDenied('PROCESS');
   const { members, gateways } = server;
   if (members === undefined) return [];
-  const [here, others] = await Promise.all([gateways?.reports() ?? Promise.all([members.own()]), members.others()]);
+  const [here, others] = await Promise.all([gateways.reports(), members.others()]);
   return [...here, ...others].sort(
     (a, b) =>
       MEMBER_TYPE_ORDER.indexOf(a.type) - MEMBER_TYPE_ORDER.indexOf(b.type) || (a.instance < b.instance ? -1 : 1),

@@ -1,9 +1,10 @@
 /** The performance_schema tables about the server as a whole: variables, status and instrumentation setup. */
 
 import { Json, type JsonNode, loadErrorNames, sqlErrors } from '../../engine/index.ts';
+import { processEntries } from '../session/cluster/gateway-group.ts';
 import { variableDefinitions, variableText } from '../session/variables/variable-definition.ts';
 import { applyFilters } from './name-index.ts';
-import { localProcesses, processRow } from './server-rows.ts';
+import { processRow } from './server-rows.ts';
 import { statusVariables } from './status-variables.ts';
 import {
   type RowProviders,
@@ -112,7 +113,7 @@ export const performanceRows: RowProviders = {
   },
   log_status: logStatus,
   processlist: (context) =>
-    localProcesses(context)
+    processEntries(context.server.processes)
       .filter(visibleProcessFilter(context))
       .map((entry) => processRow(entry)),
   setup_actors: () => [{ HOST: '%', USER: '%', ROLE: '%', ENABLED: 'YES', HISTORY: 'YES' }],

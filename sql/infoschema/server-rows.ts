@@ -6,7 +6,7 @@ import { capabilitiesOf } from '../metadata/storage-capabilities.ts';
 import { binlogBytesAfter, fileNumber, readSlots } from '../schema/catalog/binlog-slots.ts';
 import { runningJobsOf } from '../schema/catalog/job-list.ts';
 import { locksOf } from '../schema/catalog/xa-records.ts';
-import { type ProcessEntry, processEntry } from '../session/cluster/gateway-group.ts';
+import type { ProcessEntry } from '../session/cluster/gateway-group.ts';
 import { ageSecondsOf, xidText } from '../session/state/xa-transactions.ts';
 import { type RowProviders, type VirtualContext, type VirtualRow, visibleProcessFilter } from './virtual-rows.ts';
 
@@ -79,14 +79,8 @@ const PLUGINS: readonly VirtualRow[] = [
   plugin('InnoDB', 'STORAGE ENGINE', 'Supports transactions, row-level locking, and foreign keys'),
 ];
 
-export function localProcesses({ server: { processes } }: VirtualContext): ProcessEntry[] {
-  return processes.all().map((process) => processEntry(processes, process));
-}
-
 async function processlist(context: VirtualContext): Promise<VirtualRow[]> {
-  const { sharesPort, gateways } = context.server;
-  const entries: readonly ProcessEntry[] =
-    sharesPort && gateways ? await gateways.processes() : localProcesses(context);
+  const entries = await context.server.gateways.processesOnPort();
   const states = await ddlProcessStates(context, entries);
   return entries.filter(visibleProcessFilter(context)).map((entry) => processRow(entry, states));
 }
@@ -121,9 +115,7 @@ export function processRow(
 
 /** The connections of all gateways. */
 async function clusterProcesslist(context: VirtualContext): Promise<VirtualRow[]> {
-  const { gateways, address } = context.server;
-  const entries =
-    (await gateways?.processes()) ?? localProcesses(context).map((entry) => ({ ...entry, instance: address }));
+  const entries = await context.server.gateways.processes();
   const states = await ddlProcessStates(context, entries);
   return entries
     .filter(visibleProcessFilter(context))

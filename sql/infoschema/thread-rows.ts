@@ -35,7 +35,7 @@ function threadRow({ id, user, host, database, command, seconds, state, info }: 
 function threads(context: VirtualContext): ValueOrPromise<VirtualRow[]> {
   const { gateways, processes } = context.server;
   const isVisible = visibleProcessFilter(context);
-  return chain(gateways?.otherProcesses(), (others = []) => [
+  return chain(gateways.otherProcesses(), (others) => [
     ...processes.all().map((process) => ({
       ...threadRow(processEntry(processes, process)),
       CONNECTION_TYPE: process.tlsDetails() === undefined ? 'TCP/IP' : 'SSL/TLS',

@@ -7,7 +7,7 @@ import { createHash } from 'node:crypto';
 import { type Env, type PeriodicTask, type TemporaryFiles, tryOr } from '../../../base/index.ts';
 import { COLUMNAR_NODES_TOPIC, type PdAdmin } from '../../../pd/index.ts';
 import { LOST_NOTICE_MS, noticeTriggeredTask, type Storage } from '../../../tikv-lite/index.ts';
-import { SchemaSync } from '../../coordination/schema-sync.ts';
+import { clusterCoordination } from '../../coordination/cluster-coordination.ts';
 import { ColumnarUnavailableError } from '../../offload/failure.ts';
 import { unpack } from '../../offload/packing.ts';
 import type { WorkerQueryTask } from '../../offload/task.ts';
@@ -67,8 +67,8 @@ export class ColumnarNode {
   static async open(options: ColumnarNodeOptions): Promise<ColumnarNode> {
     const { env, storage, driver, address } = options;
     const joined = await driver.ask({ kind: 'join-columnar-node', address });
-    const sync = new SchemaSync(env, storage, address, false);
-    const catalog = await Catalog.open(storage, { clock: env.clock, timers: env.timers, sync });
+    const coordination = clusterCoordination({ env, storage, address, hasClients: false });
+    const catalog = await Catalog.open(storage, { clock: env.clock, timers: env.timers, coordination });
     const node = new ColumnarNode(options, catalog);
     node.#applyNodeList(joined.map((one) => one.address));
     node.#pollTask.startNow();

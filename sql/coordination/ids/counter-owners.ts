@@ -8,13 +8,16 @@
  * the counter up, and the counter then stays without an owner for a while.
  */
 
-import { type Key, LruCache, physicalMsOf, reportIfBug } from '../../../base/index.ts';
+import { type Key, type Logger, LruCache, physicalMsOf, reportIfBug } from '../../../base/index.ts';
 import { PdError, type SequenceRequest, type SequenceResponse, Sequencer } from '../../../pd/index.ts';
 import type { ConflictBackOff, Storage } from '../../../tikv-lite/index.ts';
 import { inTransaction } from '../../metadata/metadata-transaction.ts';
-import type { SchemaSync } from '../schema-sync.ts';
+import type { GatewayLease } from '../membership/gateway-lease.ts';
+import type { SequencerEndpoint } from '../membership/gateway-records.ts';
+import type { GatewayRpc } from '../membership/gateway-rpc.ts';
+import type { Membership } from '../membership/membership.ts';
 import { largerId } from './id-series.ts';
-import type { SequencerEndpoint, SequencerLink } from './sequencer-link.ts';
+import type { SequencerLink } from './sequencer-link.ts';
 import { baseOfEpoch, readCounter, writeCounter } from './stored-counter.ts';
 
 const PD_OWNER = 'pd';
@@ -37,12 +40,21 @@ interface OwningGateway {
   isReported: boolean;
 }
 
+export interface CounterOwnersOptions {
+  readonly storage: Storage;
+  readonly membership: Membership;
+  readonly lease: GatewayLease;
+  readonly rpc: GatewayRpc;
+  readonly link: SequencerLink | undefined;
+  readonly logger: Logger | undefined;
+}
+
 export class CounterOwners {
   /** The sequencer to which this gateway gives a counter that has no owner. */
   readonly preferred: string;
   readonly #storage: Storage;
-  readonly #sync: SchemaSync;
-  readonly #link: SequencerLink | undefined;
+  readonly #options: CounterOwnersOptions;
+  readonly #membership: Membership;
   readonly #ownSequencer = new Sequencer();
   readonly #gateways = new LruCache<string, OwningGateway>(MAX_KNOWN_GATEWAYS);
   /** The releases in flight. Moves wait for them, because a new reservation would make the unused ids a gap. */
@@ -50,31 +62,33 @@ export class CounterOwners {
   #lastOwnEpoch = 0n;
   #isClosed = false;
 
-  constructor(storage: Storage, sync: SchemaSync) {
+  constructor(options: CounterOwnersOptions) {
+    const { storage, membership, lease, rpc, link } = options;
     this.#storage = storage;
-    this.#sync = sync;
-    this.#link = sync.sequencerLink;
-    this.preferred = storage.sequencer === undefined ? sync.gatewayId : PD_OWNER;
-    sync.onLeaseLost(() => {
+    this.#options = options;
+    this.#membership = membership;
+    this.preferred = storage.sequencer === undefined ? membership.gatewayId : PD_OWNER;
+    lease.onLeaseLost(() => {
       this.#ownSequencer.clear();
       return false;
     });
-    sync.rpc.setHandlerForKind('release-ids', async (body) => {
-      await this.#releaseDirectly(sync.gatewayId, (body as ReleaseRequest).key, UNOWNED_MS);
+    rpc.setHandlerForKind('release-ids', async (body) => {
+      await this.#releaseDirectly(membership.gatewayId, (body as ReleaseRequest).key, UNOWNED_MS);
       return [];
     });
-    this.#link?.serve((request) => this.#serve(request));
+    link?.serve((request) => this.#serve(request));
   }
 
   /** False until a rolling upgrade from before 0.16.0 has finished. Until then, tables use ranges by default. */
   get areKnown(): boolean {
-    return this.#sync.features.has('ordered-ids');
+    return this.#membership.features.has('ordered-ids');
   }
 
   /** Whether counters may have owners. Otherwise they are moved in the store, which every version understands. */
   get areUsed(): boolean {
     return (
-      !this.#isClosed && this.#sync.features.has(this.preferred === PD_OWNER ? 'ordered-ids' : 'gateway-sequencers')
+      !this.#isClosed &&
+      this.#membership.features.has(this.preferred === PD_OWNER ? 'ordered-ids' : 'gateway-sequencers')
     );
   }
 
@@ -86,9 +100,10 @@ export class CounterOwners {
 
   async #sendNow(owner: string, request: SequenceRequest): Promise<SequenceResponse | undefined> {
     if (owner === PD_OWNER) return this.#sendToPd(request);
-    if (owner !== this.#sync.gatewayId) return this.#sendToGateway(owner, request);
+    if (owner !== this.#membership.gatewayId) return this.#sendToGateway(owner, request);
     // Another gateway may have taken over the counters of an evicted one.
-    if (!this.#sync.isLeaseValid()) await this.#sync.extendLease(await this.#storage.currentTs());
+    const { lease } = this.#options;
+    if (!lease.isLeaseValid()) await lease.extendLease(await this.#storage.currentTs());
     return this.#ownSequencer.handle(request, ++this.#lastOwnEpoch);
   }
 
@@ -105,7 +120,7 @@ export class CounterOwners {
   }
 
   async #sendToGateway(gatewayId: string, request: SequenceRequest): Promise<SequenceResponse | undefined> {
-    const link = this.#link;
+    const { link } = this.#options;
     const gateway = link && (this.#gateways.get(gatewayId) ?? (await this.#findGateway(gatewayId)));
     if (link === undefined || gateway === undefined) return undefined;
     const response = gateway.isUnreachable ? undefined : await link.call(gateway.endpoint, request);
@@ -114,7 +129,7 @@ export class CounterOwners {
   }
 
   async #findGateway(id: string): Promise<OwningGateway | undefined> {
-    const endpoint = (await this.#sync.gateways()).find(({ gatewayId }) => gatewayId === id)?.sequencer;
+    const endpoint = (await this.#membership.gateways()).find(({ gatewayId }) => gatewayId === id)?.sequencer;
     if (endpoint === undefined) return undefined;
     const gateway = { endpoint, isUnreachable: false, isProbed: false, isReported: false };
     this.#gateways.set(id, gateway);
@@ -132,8 +147,8 @@ export class CounterOwners {
   /** Handles the call of another gateway. Once this one is closing, the caller finds the counter released. */
   async #serve(request: SequenceRequest): Promise<SequenceResponse | undefined> {
     try {
-      if (!this.#isClosed) return await this.send(this.#sync.gatewayId, request);
-      await this.#releaseDirectly(this.#sync.gatewayId, request.name as Key);
+      if (!this.#isClosed) return await this.send(this.#membership.gatewayId, request);
+      await this.#releaseDirectly(this.#membership.gatewayId, request.name as Key);
     } catch (error) {
       reportIfBug(error);
     }
@@ -148,11 +163,11 @@ export class CounterOwners {
   /** Like `release`, for an owner that has not responded to a direct call. */
   async releaseThroughStore(owner: string, key: Key): Promise<void> {
     const request: ReleaseRequest = { kind: 'release-ids', key };
-    if ((await this.#sync.askUntilEvicted(owner, request)) === undefined) return;
+    if ((await this.#options.rpc.askUntilEvicted(owner, request)) === undefined) return;
     const gateway = this.#gateways.get(owner);
     if (gateway === undefined || gateway.isReported) return;
     gateway.isReported = true;
-    this.#sync.logger?.warn(
+    this.#options.logger?.warn(
       { address: gateway.endpoint.address },
       'failed to get AUTO_INCREMENT values from another gateway; inserts need an extra commit until it is reachable',
     );

@@ -8,11 +8,11 @@ import { generatesIds, type TableInfo } from '../../../engine/index.ts';
 import { MAX_COUNTER_VALUE } from '../../../pd/index.ts';
 import type { Storage, Transaction } from '../../../tikv-lite/index.ts';
 import { isTemporaryTable } from '../../metadata/temporary-ids.ts';
-import type { SchemaSync } from '../schema-sync.ts';
-import { CounterOwners } from './counter-owners.ts';
+import type { GatewayLease } from '../membership/gateway-lease.ts';
+import type { CounterOwners } from './counter-owners.ts';
 import { type Counter, Counters } from './counters.ts';
 import { fullIdSeries } from './id-series.ts';
-import { PeerIdRanges } from './peer-ranges.ts';
+import type { PeerIdRanges } from './peer-ranges.ts';
 import { columnLayout, largestCounter } from './sharded-ids.ts';
 import { type AutoIncrementIdSource, StatementIds } from './statement-ids.ts';
 import { type CountedTable, type CounterValues, counterKeys } from './stored-counter.ts';
@@ -32,6 +32,14 @@ interface CounterChange {
   readonly changedCounters: Set<Key>;
 }
 
+/** The means by which a gateway shares counters with the others. */
+interface SharedCounters {
+  readonly gatewayId: string;
+  readonly lease: Pick<GatewayLease, 'onLeaseLost'>;
+  readonly owners: CounterOwners;
+  peersOf(counters: Counters): PeerIdRanges;
+}
+
 export class IdAllocator {
   readonly #counters: Counters;
   /** These two are undefined if no other server uses the storage. */
@@ -42,11 +50,11 @@ export class IdAllocator {
   readonly #drainedTableIds: number[] = [];
   #isOrderedByDefault = false;
 
-  constructor(storage: Storage, sync: SchemaSync | undefined) {
-    this.#owners = sync && new CounterOwners(storage, sync);
-    this.#counters = new Counters(storage, this.#owners, sync?.gatewayId ?? '');
-    this.#peers = sync && new PeerIdRanges(sync, this.#counters);
-    sync?.onLeaseLost(() => {
+  constructor(storage: Storage, shared?: SharedCounters) {
+    this.#owners = shared?.owners;
+    this.#counters = new Counters(storage, this.#owners, shared?.gatewayId ?? '');
+    this.#peers = shared?.peersOf(this.#counters);
+    shared?.lease.onLeaseLost(() => {
       this.#counters.forgetAll();
       return false;
     });

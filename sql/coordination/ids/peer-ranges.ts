@@ -7,7 +7,8 @@
  */
 
 import type { Key, ValueOrPromise } from '../../../base/index.ts';
-import type { SchemaSync } from '../schema-sync.ts';
+import type { GatewayRpc } from '../membership/gateway-rpc.ts';
+import type { Membership } from '../membership/membership.ts';
 import { type Counters, type CounterUse, MAX_GRANT_SIZE } from './counters.ts';
 
 /** The factor by which the number of skipped ids grows while another gateway keeps storing ids of an idle range. */
@@ -39,15 +40,17 @@ class SharedCounter {
 }
 
 export class PeerIdRanges {
-  readonly #sync: SchemaSync;
+  readonly #membership: Membership;
+  readonly #rpc: GatewayRpc;
   readonly #counters: Counters;
   /** It is forgotten together with this gateway's own range. */
   readonly #shared = new WeakMap<CounterUse, SharedCounter>();
 
-  constructor(sync: SchemaSync, counters: Counters) {
-    this.#sync = sync;
+  constructor({ membership, rpc }: { readonly membership: Membership; readonly rpc: GatewayRpc }, counters: Counters) {
+    this.#membership = membership;
+    this.#rpc = rpc;
     this.#counters = counters;
-    sync.rpc.setHandlerForKind('skip-id', async (body) => {
+    rpc.setHandlerForKind('skip-id', async (body) => {
       const { key, id } = body as SkipIdsRequest;
       const use = counters.knownUse(key);
       const left = await use?.inTurn(async () => this.#skip(use, BigInt(id)));
@@ -74,7 +77,7 @@ export class PeerIdRanges {
     // At the end of a rolling upgrade, other gateways may already use an owner for the table.
     await this.#counters.release(key);
     const request: SkipIdsRequest = { kind: 'skip-id', key, id: `${id}` };
-    const responses = await Promise.all((await this.#peerIds()).map((to) => this.#sync.askUntilEvicted(to, request)));
+    const responses = await Promise.all((await this.#peerIds()).map((to) => this.#rpc.askUntilEvicted(to, request)));
     shared.foreign = responses.flatMap((ids) =>
       ids === undefined ? [] : [{ first: BigInt(ids[0] ?? 1), last: BigInt(ids[1] ?? 0) }],
     );
@@ -83,10 +86,10 @@ export class PeerIdRanges {
 
   /** Returns the other gateways that allocate ids. */
   async #peerIds(): Promise<readonly string[]> {
-    return (await this.#sync.gateways())
+    return (await this.#membership.gateways())
       .filter(({ hasClients }) => hasClients !== false)
       .map(({ gatewayId }) => gatewayId)
-      .filter((gatewayId) => gatewayId !== this.#sync.gatewayId);
+      .filter((gatewayId) => gatewayId !== this.#membership.gatewayId);
   }
 
   /**

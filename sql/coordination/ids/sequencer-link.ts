@@ -1,14 +1,7 @@
 /** The direct calls with which gateways on TiKV get ids from each other. `cli/roles/sequencer-port.ts` has the transport. */
 
 import type { SequenceRequest, SequenceResponse } from '../../../pd/index.ts';
-
-/** How a gateway's sequencer is called. It is part of the gateway's registration. */
-export interface SequencerEndpoint {
-  /** host:port */
-  readonly address: string;
-  /** Proves that a caller can read the cluster's metadata, and that the address still belongs to this gateway. */
-  readonly secret: string;
-}
+import type { SequencerEndpoint } from '../membership/gateway-records.ts';
 
 /** Resolves to undefined to refuse the request, and never rejects. */
 export type SequenceHandler = (request: SequenceRequest) => Promise<SequenceResponse | undefined>;

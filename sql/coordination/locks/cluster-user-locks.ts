@@ -15,8 +15,9 @@ import { type Env, type Key, keyOf, pause, recoverWith, type Ts } from '../../..
 import { type Reader, type Storage, TransactionError } from '../../../tikv-lite/index.ts';
 import { decodeRecord, encodeRecord } from '../../metadata/json-records.ts';
 import { inTransaction } from '../../metadata/metadata-transaction.ts';
+import type { GatewayLease } from '../membership/gateway-lease.ts';
 import { decodeGateway, gatewayKey } from '../membership/gateway-records.ts';
-import type { SchemaSync } from '../schema-sync.ts';
+import { LocalUserLocks } from './local-user-locks.ts';
 import { UserLockWaits } from './user-lock-waits.ts';
 import type { UserLocks } from './user-locks.ts';
 
@@ -39,14 +40,13 @@ export interface ClusterLocksOptions {
   readonly env: Env;
   /** Its transactions commit within the gateway's lease only. */
   readonly storage: Storage;
-  readonly gateways: Pick<SchemaSync, 'gatewayId' | 'registeredTs' | 'isRegistered' | 'onLeaseLost'>;
-  readonly local: UserLocks;
-  /** Closes a connection whose locks were lost. */
-  readonly cut: (connectionId: number) => void;
+  readonly lease: GatewayLease;
 }
 
-export class ClusterUserLocks {
+export class ClusterUserLocks implements UserLocks {
   readonly #options: ClusterLocksOptions;
+  readonly #local: LocalUserLocks;
+  #onLocksLost: ((connectionId: number) => void) | undefined;
   /** The locks whose record this gateway owns or is writing. */
   readonly #heldLockNames = new Set<string>();
   /** The locks for which the first connection in the local queue is competing. */
@@ -55,11 +55,11 @@ export class ClusterUserLocks {
 
   constructor(options: ClusterLocksOptions) {
     this.#options = options;
+    this.#local = new LocalUserLocks(options.env.timers);
     this.#waits = new UserLockWaits({ ...options, holderIn: (reader, name) => this.#readLockHolder(reader, name) });
-    options.gateways.onLeaseLost(() => this.#onLeaseLost());
+    options.lease.onLeaseLost(() => this.#onLeaseLost());
   }
 
-  /** Returns 1 if the lock was acquired, and 0 on timeout or abort. Throws 3058 if waiting would be a deadlock. */
   async take(name: string, connectionId: number, timeoutMs: number, signal: AbortSignal): Promise<number> {
     try {
       return await this.#acquireLock(name, connectionId, timeoutMs, signal);
@@ -68,27 +68,37 @@ export class ClusterUserLocks {
     }
   }
 
-  /** Returns whether the local holder of the lock still waits for another gateway. */
-  isPending(name: string): boolean {
-    return this.#pendingLockNames.has(name);
+  /** The first connection in the local queue may still be waiting for another gateway. */
+  locksOf(connectionId: number): ReturnType<UserLocks['locksOf']> {
+    return this.#local
+      .locksOf(connectionId)
+      .map(({ name, isGranted }) => ({ name, isGranted: isGranted && !this.#pendingLockNames.has(name) }));
+  }
+
+  knownHolder(): undefined {
+    return undefined;
+  }
+
+  onLocksLost(lost: (connectionId: number) => void): void {
+    this.#onLocksLost = lost;
   }
 
   /** A connection that holds no other lock cannot be part of a cycle, so its wait is not recorded. */
   async #beginWait(name: string, connectionId: number): Promise<void> {
-    const holdsAnother = this.#options.local.namesOf(connectionId).some((held) => held !== name);
+    const holdsAnother = this.#local.namesOf(connectionId).some((held) => held !== name);
     if (holdsAnother) await this.#waits.begin(connectionId, name);
   }
 
   async #acquireLock(name: string, connectionId: number, timeoutMs: number, signal: AbortSignal): Promise<number> {
-    const { env, local } = this.#options;
+    const { env } = this.#options;
+    const local = this.#local;
     const isOwn = local.holder(name) === connectionId;
     const deadlineMs = env.clock.monotonicMs() + timeoutMs;
     if (!local.tryAcquire(name, connectionId)) {
       if (timeoutMs === 0) return 0;
       await this.#beginWait(name, connectionId);
       if (signal.aborted) return 0;
-      const isFirst =
-        local.tryAcquire(name, connectionId) || (await this.#waitLocally(name, connectionId, timeoutMs, signal));
+      const isFirst = local.tryAcquire(name, connectionId) || (await local.wait(name, connectionId, timeoutMs, signal));
       if (!isFirst) return 0;
     }
     if (isOwn) return 1;
@@ -114,23 +124,6 @@ export class ClusterUserLocks {
     return !signal.aborted;
   }
 
-  /** Waits until the connection is first in this gateway's queue. */
-  #waitLocally(name: string, connectionId: number, timeoutMs: number, signal: AbortSignal): Promise<boolean> {
-    const { env, local } = this.#options;
-    return new Promise((resolve) => {
-      const giveUp = local.wait(name, connectionId, () => settle(true));
-      const settle = (isGranted: boolean): void => {
-        timer.cancel();
-        signal.removeEventListener('abort', abort);
-        if (!isGranted) giveUp();
-        resolve(isGranted);
-      };
-      const abort = (): void => settle(false);
-      const timer = env.timers.after(timeoutMs, () => settle(false));
-      signal.addEventListener('abort', abort);
-    });
-  }
-
   /** Writes the lock record. Returns false if another gateway holds the lock. */
   async #tryAcquire(name: string, connectionId: number): Promise<boolean> {
     const { storage } = this.#options;
@@ -143,7 +136,7 @@ export class ClusterUserLocks {
     this.#heldLockNames.add(name);
     try {
       await inTransaction(storage, async (transaction) => {
-        const { gatewayId, registeredTs } = this.#options.gateways;
+        const { gatewayId, registeredTs } = this.#options.lease;
         registered = registeredTs;
         const stored = await transaction.get(key);
         isTaken = this.#isHeldByOtherGateway(stored) && (await this.#readLockHolder(transaction, name)) !== null;
@@ -157,16 +150,15 @@ export class ClusterUserLocks {
       if (error instanceof TransactionError && error.kind === 'schema-changed') return false;
       throw error;
     }
-    if (!isTaken && registered === this.#options.gateways.registeredTs) return true;
+    if (!isTaken && registered === this.#options.lease.registeredTs) return true;
     this.#heldLockNames.delete(name);
     return false;
   }
 
   #isHeldByOtherGateway(stored: Uint8Array | undefined): boolean {
-    return stored !== undefined && decodeRecord<LockRecord>(stored).gatewayId !== this.#options.gateways.gatewayId;
+    return stored !== undefined && decodeRecord<LockRecord>(stored).gatewayId !== this.#options.lease.gatewayId;
   }
 
-  /** Returns the connection that holds the lock on any gateway, or null. */
   async holder(name: string): Promise<number | null> {
     const { storage } = this.#options;
     return this.#readLockHolder(storage.snapshot(await storage.currentTs()), name);
@@ -176,23 +168,21 @@ export class ClusterUserLocks {
     const stored = await reader.get(lockKey(name));
     if (stored === undefined) return null;
     const { gatewayId, registeredTs, connectionId } = decodeRecord<LockRecord>(stored);
-    if (gatewayId === this.#options.gateways.gatewayId && !this.#heldLockNames.has(name)) return null;
+    if (gatewayId === this.#options.lease.gatewayId && !this.#heldLockNames.has(name)) return null;
     const gateway = await reader.get(gatewayKey(gatewayId));
     if (gateway === undefined || `${decodeGateway(gateway).registeredTs}` !== registeredTs) return null;
     return connectionId;
   }
 
-  /** Returns 1 if the lock was released, 0 if another connection holds it, and null if it is free. */
   async release(name: string, connectionId: number): Promise<number | null> {
-    const { local } = this.#options;
+    const local = this.#local;
     if (local.holder(name) !== connectionId) return (await this.holder(name)) === null ? null : 0;
     if (local.count(name) === 1) await this.#releaseLock(name);
     return local.release(name, connectionId);
   }
 
-  /** Releases all locks of a connection and returns their number, counting repeated acquisitions. */
   async releaseAll(connectionId: number): Promise<number> {
-    const { local } = this.#options;
+    const local = this.#local;
     let released = 0;
     for (const name of local.namesOf(connectionId)) {
       if (this.#pendingLockNames.has(name)) continue;
@@ -209,9 +199,9 @@ export class ClusterUserLocks {
   }
 
   async #deleteLockRecordLater(name: string): Promise<void> {
-    const { env, gateways } = this.#options;
-    const { registeredTs } = gateways;
-    while (!this.#heldLockNames.has(name) && gateways.registeredTs === registeredTs && gateways.isRegistered) {
+    const { env, lease } = this.#options;
+    const { registeredTs } = lease;
+    while (!this.#heldLockNames.has(name) && lease.registeredTs === registeredTs && lease.isRegistered) {
       await pause(env.timers, RETRY_MS);
       const isRemoved = await this.#deleteLockRecord(name).then(
         () => true,
@@ -222,20 +212,20 @@ export class ClusterUserLocks {
   }
 
   async #deleteLockRecord(name: string): Promise<void> {
-    const { storage, gateways } = this.#options;
+    const { storage, lease } = this.#options;
     await inTransaction(storage, async (transaction) => {
       const stored = await transaction.get(lockKey(name));
       if (stored === undefined || this.#heldLockNames.has(name)) return;
-      if (decodeRecord<LockRecord>(stored).gatewayId === gateways.gatewayId) transaction.delete(lockKey(name));
+      if (decodeRecord<LockRecord>(stored).gatewayId === lease.gatewayId) transaction.delete(lockKey(name));
     });
   }
 
   #onLeaseLost(): boolean {
-    const { local, cut } = this.#options;
+    const local = this.#local;
     const hadLocks = this.#heldLockNames.size > 0;
     for (const name of this.#heldLockNames) {
       const connectionId = local.holder(name);
-      if (connectionId !== null) cut(connectionId);
+      if (connectionId !== null) this.#onLocksLost?.(connectionId);
     }
     this.#heldLockNames.clear();
     return hadLocks;

@@ -11,7 +11,7 @@
  * a lock's name begins with the timestamp of its statement.
  */
 
-import { type Clock, pause, type Timers } from '../../../base/index.ts';
+import { type Clock, chain, pause, type Timers, type Ts, type ValueOrPromise } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import type { Storage } from '../../../tikv-lite/index.ts';
 import type { LockRecord } from '../membership/gateway-records.ts';
@@ -47,16 +47,33 @@ export interface LocalLocks {
 
 /** The other gateways. */
 export interface ClusterWideLocks {
+  /** Whether all of them understand the tickets of `lock-queue.ts`. */
+  readonly acceptsTickets: boolean;
+  /** How long one of them may stall before it is evicted. */
+  readonly maxStallMs: number;
+  /** Returns the beginning of a new lock's name, which orders it among the locks of other gateways. */
+  newLockAge(): ValueOrPromise<Ts | ''>;
   /** Publishes a lock to the other gateways. */
-  publishLock(lock: LockRecord): Promise<void>;
-  withdrawLock(name: string): Promise<void>;
+  publishLock(lock: LockRecord): ValueOrPromise<void>;
+  withdrawLock(name: string): ValueOrPromise<void>;
   /** Resolves when all other gateways have acknowledged the lock. Rejects with 1205 on timeout. */
-  waitForLockAcknowledgements(name: string, untilMs: number, keepWaiting: () => void): Promise<void>;
+  waitForLockAcknowledgements(name: string, untilMs: number, keepWaiting: () => void): ValueOrPromise<void>;
   /** Returns whether another gateway holds or requests an older lock that conflicts with this one. */
   hasOlderRival(lock: LockRecord): boolean;
   /** Registers a callback for when the other gateways stop enforcing this gateway's locks. */
   onLeaseLost(lost: () => boolean): void;
 }
+
+export const NO_OTHER_GATEWAYS: ClusterWideLocks = {
+  acceptsTickets: true,
+  maxStallMs: 0,
+  newLockAge: () => '',
+  publishLock: () => undefined,
+  withdrawLock: () => undefined,
+  waitForLockAcknowledgements: () => undefined,
+  hasOlderRival: () => false,
+  onLeaseLost: () => undefined,
+};
 
 /** Acquires, or queues for, every part of a lock on this server. */
 export function requestLocalLocks({ metadataLocks, serverLocks }: LocalLocks, lock: LockRecord): ExclusiveLockRequest {
@@ -78,11 +95,14 @@ export function requestLocalLocks({ metadataLocks, serverLocks }: LocalLocks, lo
   };
 }
 
-export interface ExplicitLockManagerOptions extends LocalLocks {
+export interface LockOptions extends LocalLocks {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly storage: Storage;
-  readonly others: ClusterWideLocks | undefined;
+  readonly others: ClusterWideLocks;
+}
+
+export interface ExplicitLockManagerOptions extends LockOptions {
   /** Resolves when no prepared XA transaction holds a conflicting table. */
   untilXaEnds(conflicts: (table: HeldTableLock) => boolean, keepWaiting: () => void): Promise<void>;
 }
@@ -95,7 +115,7 @@ export class ExplicitLockManager {
 
   constructor(options: ExplicitLockManagerOptions) {
     this.#options = options;
-    options.others?.onLeaseLost(() => {
+    options.others.onLeaseLost(() => {
       const hadLocks = this.#heldLocks.size > 0;
       for (const lost of this.#heldLocks.values()) lost();
       return hadLocks;
@@ -104,8 +124,8 @@ export class ExplicitLockManager {
 
   /** Acquires a lock. Rejects with 1205 on timeout. `lost` is called if the lock expires before it is released. */
   async take(request: LockRequest, wait: LockWaitOptions, lost: () => void): Promise<SessionLock> {
-    const { clock, timers, others, storage, metadataLocks } = this.#options;
-    const age = others === undefined ? '' : await storage.currentTs();
+    const { clock, timers, others, metadataLocks } = this.#options;
+    const age = await others.newLockAge();
     const deadlineMs = clock.monotonicMs() + wait.timeoutMs;
     for (let holdMs = FIRST_LOCK_ATTEMPT_MS; ; holdMs = Math.min(2 * holdMs, MAX_LOCK_ATTEMPT_MS)) {
       const untilMs = request.server === undefined ? Math.min(deadlineMs, clock.monotonicMs() + holdMs) : deadlineMs;
@@ -116,7 +136,7 @@ export class ExplicitLockManager {
         if (!isLockTimeout(error) || clock.monotonicMs() >= deadlineMs) throw error;
         if (clock.monotonicMs() >= untilMs) await pause(timers, Math.min(holdMs, deadlineMs - clock.monotonicMs()));
         await metadataLocks.waitUntil(
-          () => others?.hasOlderRival(lock) !== true,
+          () => !others.hasOlderRival(lock),
           deadlineMs,
           () => wait.checkInterrupted(),
         );
@@ -138,15 +158,14 @@ export class ExplicitLockManager {
     const release = async (): Promise<void> => {
       this.#heldLocks.delete(kept);
       // Withdrawing also queues the DDL that waits on other gateways, which must run before the writers that wait here.
-      if (others !== undefined) await others.withdrawLock(name);
-      claim.release();
+      await chain(others.withdrawLock(name), () => claim.release());
     };
     const tables = new Set([...read, ...write]);
     const conflicts = ({ id, mode }: HeldTableLock): boolean =>
       write.includes(id) || (mode === 'write' && read.includes(id));
     const checkRivals = (): void => {
       wait.checkInterrupted();
-      if (others?.hasOlderRival(lock) === true) throw sqlErrors.lockWaitTimeout();
+      if (others.hasOlderRival(lock)) throw sqlErrors.lockWaitTimeout();
     };
     const keepWaiting = (): void => {
       checkRivals();
@@ -155,13 +174,13 @@ export class ExplicitLockManager {
     const kept: SessionLock = { name, tables, release };
     this.#heldLocks.set(kept, lost);
     try {
-      await others?.publishLock(lock);
+      await others.publishLock(lock);
       untilMs = Math.min(attempt.deadlineMs, untilMs + PUBLISH_TIME_FACTOR * (clock.monotonicMs() - beganMs));
       for (let pollMs = FIRST_POLL_MS; !claim.isGranted(); pollMs = Math.min(2 * pollMs, MAX_POLL_MS)) {
         keepWaiting();
         await pause(timers, pollMs);
       }
-      await others?.waitForLockAcknowledgements(name, untilMs, checkRivals);
+      await others.waitForLockAcknowledgements(name, untilMs, checkRivals);
       if (tables.size > 0) await untilXaEnds(conflicts, keepWaiting);
       return kept;
     } catch (error) {

@@ -7,24 +7,13 @@
  * transactions may need the writers to pass (`metadata-locks.ts`).
  */
 
-import type { ActiveFeatures, Clock, TimerHandle, Timers } from '../../../base/index.ts';
-import type { Storage } from '../../../tikv-lite/index.ts';
-import { type LockRecord, SCHEMA_LEASE_MS } from '../membership/gateway-records.ts';
-import { type ClusterWideLocks, type LocalLocks, type LockRequest, requestLocalLocks } from './explicit-locks.ts';
+import type { TimerHandle } from '../../../base/index.ts';
+import type { LockRecord } from '../membership/gateway-records.ts';
+import { type LockOptions, type LockRequest, requestLocalLocks } from './explicit-locks.ts';
 import type { TableWait } from './metadata-locks.ts';
 
 /** How long a ticket lasts once its turn has come. */
 const TURN_MS = 1000;
-/** The same after LOCK TABLES in a cluster. Cut-overs rely on that order, so even a stalled gateway is waited for. */
-const TURN_AFTER_UNLOCK_MS = 1.5 * SCHEMA_LEASE_MS;
-
-export interface LockQueueOptions extends LocalLocks {
-  readonly clock: Clock;
-  readonly timers: Timers;
-  readonly storage: Storage;
-  readonly features: ActiveFeatures;
-  readonly others: ClusterWideLocks | undefined;
-}
 
 export interface QueueWait extends TableWait {
   /** The statement may run for long without locking the tables, so its ticket must expire soon. */
@@ -32,9 +21,9 @@ export interface QueueWait extends TableWait {
 }
 
 export class LockQueue {
-  readonly #options: LockQueueOptions;
+  readonly #options: LockOptions;
 
-  constructor(options: LockQueueOptions) {
+  constructor(options: LockOptions) {
     this.#options = options;
   }
 
@@ -43,22 +32,23 @@ export class LockQueue {
    * queue, because the others may be waiting for it. Rejects with 1205 on timeout.
    */
   async inTurn<T>({ read = [], write = [] }: LockRequest, wait: QueueWait, run: () => Promise<T>): Promise<T> {
-    const { metadataLocks, clock, timers, storage, features, others } = this.#options;
+    const { metadataLocks, clock, timers, storage, others } = this.#options;
     const isFirst = (queuedTs?: bigint): boolean =>
       !read.some((id) => metadataLocks.hasRequestsAhead(id, 'read', queuedTs)) &&
       !write.some((id) => metadataLocks.hasRequestsAhead(id, 'write', queuedTs));
-    if (wait.own !== undefined || isFirst() || (others !== undefined && !features.has('lock-tickets'))) return run();
+    if (wait.own !== undefined || isFirst() || !others.acceptsTickets) return run();
     const deadlineMs = clock.monotonicMs() + wait.timeoutMs;
-    const followsUnlock = others !== undefined && metadataLocks.tableLocksOn([...read, ...write], undefined).length > 0;
+    // Cut-overs rely on the order after LOCK TABLES, so even a stalled gateway is waited for.
+    const followsUnlock = metadataLocks.tableLocksOn([...read, ...write], undefined).length > 0;
     const queuedTs = await storage.currentTs();
     const ticket: LockRecord = { name: `ticket:${queuedTs}`, read, write, queuedTs: `${queuedTs}` };
     const local = requestLocalLocks(this.#options, ticket);
     let left: Promise<void> | undefined;
     const leave = (): Promise<void> =>
-      (left ??= Promise.resolve(others?.withdrawLock(ticket.name)).then(() => local.release()));
+      (left ??= Promise.resolve(others.withdrawLock(ticket.name)).then(() => local.release()));
     let expiry: TimerHandle | undefined;
     try {
-      await others?.publishLock(ticket);
+      await others.publishLock(ticket);
       wait.onQueued?.();
       await metadataLocks.waitUntil(
         () => isFirst(queuedTs),
@@ -66,7 +56,7 @@ export class LockQueue {
         () => wait.checkInterrupted?.(),
       );
       expiry = timers.after(
-        followsUnlock && wait.mayRunOnline !== true ? TURN_AFTER_UNLOCK_MS : TURN_MS,
+        followsUnlock && wait.mayRunOnline !== true ? Math.max(TURN_MS, others.maxStallMs) : TURN_MS,
         () => void leave(),
       );
       return await run();

@@ -9,8 +9,8 @@ import { sqlErrors } from '../../../engine/index.ts';
 import type { Reader, Storage } from '../../../tikv-lite/index.ts';
 import { encodeRecord, readRecord } from '../../metadata/json-records.ts';
 import { inTransaction } from '../../metadata/metadata-transaction.ts';
+import type { GatewayLease } from '../membership/gateway-lease.ts';
 import { gatewayKey } from '../membership/gateway-records.ts';
-import type { SchemaSync } from '../schema-sync.ts';
 
 /** No lock has the empty name, so this key is free. */
 const WAITS_KEY = keyOf('mshoal:user-lock:');
@@ -25,7 +25,7 @@ interface Wait {
 export interface UserLockWaitsOptions {
   readonly env: Env;
   readonly storage: Storage;
-  readonly gateways: Pick<SchemaSync, 'gatewayId' | 'isRegistered'>;
+  readonly lease: Pick<GatewayLease, 'gatewayId' | 'isRegistered'>;
   readonly holderIn: (reader: Reader, name: string) => Promise<number | null>;
 }
 
@@ -44,7 +44,7 @@ export class UserLockWaits {
   /** Records a wait, unless it is recorded already. Throws 3058 if it would close a cycle. */
   async begin(connectionId: number, name: string): Promise<void> {
     if (this.#localWaits.has(connectionId)) return;
-    const { gatewayId } = this.#options.gateways;
+    const { gatewayId } = this.#options.lease;
     if (!(await this.#writeWaitsRecord({ gatewayId, connectionId, name }))) throw sqlErrors.userLockDeadlock();
   }
 
@@ -59,10 +59,10 @@ export class UserLockWaits {
 
   async #retryWrite(): Promise<void> {
     if (this.#isRetrying) return;
-    const { env, gateways } = this.#options;
+    const { env, lease } = this.#options;
     this.#isRetrying = true;
     do await pause(env.timers, RETRY_MS);
-    while (gateways.isRegistered && !(await this.#tryWrite()));
+    while (lease.isRegistered && !(await this.#tryWrite()));
     this.#isRetrying = false;
   }
 
@@ -74,8 +74,8 @@ export class UserLockWaits {
   }
 
   async #writeWaitsRecordNow(added: Wait | undefined): Promise<boolean> {
-    const { storage, gateways } = this.#options;
-    const { gatewayId } = gateways;
+    const { storage, lease } = this.#options;
+    const { gatewayId } = lease;
     let isDeadlock = false;
     await inTransaction(storage, async (transaction) => {
       if (added !== undefined) this.#localWaits.set(added.connectionId, added.name);
@@ -93,7 +93,7 @@ export class UserLockWaits {
   async #readOtherGatewayWaits(reader: Reader): Promise<readonly Wait[]> {
     const waits = (await readRecord<readonly Wait[]>(reader, WAITS_KEY)) ?? [];
     const others = new Set(waits.map(({ gatewayId }) => gatewayId));
-    others.delete(this.#options.gateways.gatewayId);
+    others.delete(this.#options.lease.gatewayId);
     for (const gatewayId of others) {
       if ((await reader.get(gatewayKey(gatewayId))) === undefined) others.delete(gatewayId);
     }

@@ -9,7 +9,6 @@ import { type Key, type KeyRange, keyOf, prefixRange, type Ts } from '../../../b
 import type { Reader } from '../../../tikv-lite/index.ts';
 import { decodeRecord, encodeRecord, parseCounter } from '../../metadata/json-records.ts';
 import { accountsVersionKey, schemaVersionKey, settingsVersionKey } from '../../metadata/meta-keys.ts';
-import type { SequencerEndpoint } from '../ids/sequencer-link.ts';
 import { REQUEST_PREFIX, type RpcRequest } from './gateway-rpc.ts';
 
 const GATEWAY_PREFIX = 'mshoal:gateway:g:';
@@ -23,6 +22,14 @@ export const MAX_SERVER_ID = 2047;
 /** Changes with every claim, so that polling one key detects new claims. */
 export const lastDdlLockKey: Key = keyOf('mshoal:gateway-claims');
 const SCAN_PAGE_SIZE = 256;
+
+/** How a gateway's sequencer is called. */
+export interface SequencerEndpoint {
+  /** host:port */
+  readonly address: string;
+  /** Proves that a caller can read the cluster's metadata, and that the address still belongs to this gateway. */
+  readonly secret: string;
+}
 
 export interface GatewayRecord {
   readonly gatewayId: string;

@@ -9,7 +9,7 @@
  */
 
 import { type Env, type Key, type KeyRange, keyOf, pause, prefixRange, reportIfBug } from '../../../base/index.ts';
-import type { Storage, Transaction } from '../../../tikv-lite/index.ts';
+import { type Storage, type Transaction, TransactionError } from '../../../tikv-lite/index.ts';
 import { decodeRecord, encodeRecord } from '../../metadata/json-records.ts';
 import { inTransaction } from '../../metadata/metadata-transaction.ts';
 import { firstPage } from '../../metadata/range-scans.ts';
@@ -19,6 +19,15 @@ export const REQUEST_PREFIX = 'mshoal:gateway:q:';
 const RESPONSE_PREFIX = 'mshoal:gateway-answer:';
 const POLL_MS = 25;
 const SCAN_PAGE_SIZE = 256;
+const RESPONSE_TIMEOUT_MS = 3000;
+/** This is longer than the schema lease, after which a dead gateway is evicted. */
+const MAX_RESPONSE_WAIT_MS = 30_000;
+
+/** The part of `Membership` that calls need. */
+interface Members {
+  readonly gatewayId: string;
+  gateways(): Promise<readonly { readonly gatewayId: string; readonly address: string }[]>;
+}
 
 export interface RpcRequest {
   /** Unique among all gateways: `from` and a number. */
@@ -54,16 +63,16 @@ export async function deleteGatewayRpcs(
 export class GatewayRpc {
   readonly #env: Env;
   readonly #storage: Storage;
-  readonly #gatewayId: string;
+  readonly #members: Members;
   readonly #requestsInProgress = new Set<string>();
   #defaultHandler: ((body: unknown) => unknown) | undefined;
   readonly #handlers = new Map<unknown, (body: unknown) => unknown>();
   #requestCount = 0;
 
-  constructor(env: Env, storage: Storage, gatewayId: string) {
+  constructor(env: Env, storage: Storage, members: Members) {
     this.#env = env;
     this.#storage = storage;
-    this.#gatewayId = gatewayId;
+    this.#members = members;
   }
 
   /** Sets the handler for requests from other gateways. It must return plain JSON. */
@@ -79,8 +88,8 @@ export class GatewayRpc {
   /** Sends a request and returns the response, or undefined on timeout. */
   async sendRequest(to: string, body: unknown, timeoutMs: number): Promise<unknown> {
     const { clock } = this.#env;
-    const id = `${this.#gatewayId}:${++this.#requestCount}`;
-    const question: RpcRequest = { id, from: this.#gatewayId, to, body };
+    const id = `${this.#members.gatewayId}:${++this.#requestCount}`;
+    const question: RpcRequest = { id, from: this.#members.gatewayId, to, body };
     const deadlineMs = clock.monotonicMs() + timeoutMs;
     await inTransaction(this.#storage, (transaction) => {
       transaction.put(requestKey(id), encodeRecord(question));
@@ -98,10 +107,23 @@ export class GatewayRpc {
     return answer === undefined ? undefined : decodeRecord<unknown>(answer);
   }
 
+  /** Repeats a request about AUTO_INCREMENT values until the gateway responds. Returns undefined if it has left the cluster. */
+  async askUntilEvicted(to: string, request: unknown): Promise<readonly string[] | undefined> {
+    const deadlineMs = this.#env.clock.monotonicMs() + MAX_RESPONSE_WAIT_MS;
+    for (;;) {
+      const gateway = (await this.#members.gateways()).find(({ gatewayId }) => gatewayId === to);
+      if (gateway === undefined) return undefined;
+      if (this.#env.clock.monotonicMs() >= deadlineMs)
+        throw new TransactionError('unavailable', `gateway ${gateway.address} did not release an AUTO_INCREMENT value`);
+      const response = await this.sendRequest(to, request, RESPONSE_TIMEOUT_MS);
+      if (Array.isArray(response)) return response;
+    }
+  }
+
   /** Handles the requests found by a poll. Each is handled once, in the background. */
   handleRequests(questions: readonly RpcRequest[]): void {
     for (const question of questions) {
-      if (question.to !== this.#gatewayId || this.#requestsInProgress.has(question.id)) continue;
+      if (question.to !== this.#members.gatewayId || this.#requestsInProgress.has(question.id)) continue;
       this.#requestsInProgress.add(question.id);
       // After a failure, the caller times out or the next poll finds the request again.
       void this.#reply(question)

@@ -31,31 +31,35 @@ export function newFencingToken({ startTs }: Transaction): string {
   return String(startTs);
 }
 
-export class JobLeases {
+export interface JobLeases {
+  /** The name of this server in the leases that it holds. */
   readonly owner: string;
-  readonly #hasMultipleGateways: boolean;
-
-  /** On a single server, every other owner is an earlier run of that server. */
-  constructor(owner: string, { isShared }: { readonly isShared: boolean }) {
-    this.owner = owner;
-    this.#hasMultipleGateways = isShared;
-  }
-
   /**
    * Returns a new lease, which the caller must store in `transaction`, or undefined if another server holds `found`. It
    * replaces a lease of this server too, so call it only for a job that is not running here.
    */
-  async acquire(
+  acquire(
     transaction: Transaction,
     found: JobLease | undefined,
-  ): Promise<{ readonly owner: string; readonly epoch: string } | undefined> {
-    if (found !== undefined && (await this.#isHeldByOther(transaction, found))) return undefined;
-    return { owner: this.owner, epoch: newFencingToken(transaction) };
-  }
+  ): Promise<{ readonly owner: string; readonly epoch: string } | undefined>;
+}
 
-  async #isHeldByOther(transaction: Transaction, { owner, untilMs }: JobLease): Promise<boolean> {
-    if (!this.#hasMultipleGateways || owner === this.owner) return false;
-    if (untilMs !== undefined) return untilMs > physicalMsOf(transaction.startTs);
-    return (await transaction.get(gatewayKey(owner))) !== undefined;
-  }
+/** On a single server, every other owner is an earlier run of that server. */
+export function localJobLeases(owner: string): JobLeases {
+  return { owner, acquire: async (transaction) => ({ owner, epoch: newFencingToken(transaction) }) };
+}
+
+export function clusterJobLeases(owner: string): JobLeases {
+  return {
+    owner,
+    acquire: async (transaction, found) =>
+      found !== undefined && found.owner !== owner && (await isHeld(transaction, found))
+        ? undefined
+        : { owner, epoch: newFencingToken(transaction) },
+  };
+}
+
+async function isHeld(transaction: Transaction, { owner, untilMs }: JobLease): Promise<boolean> {
+  if (untilMs !== undefined) return untilMs > physicalMsOf(transaction.startTs);
+  return (await transaction.get(gatewayKey(owner))) !== undefined;
 }

@@ -17,9 +17,9 @@ import type {
   Transaction,
   TransactionOptions,
 } from '../../../tikv-lite/index.ts';
-import type { SchemaSync } from '../schema-sync.ts';
+import type { GatewayLease } from './gateway-lease.ts';
 
-type SchemaLease = Pick<SchemaSync, 'commitBound' | 'leaseCovers' | 'isLeaseValid' | 'extendLease'>;
+type SchemaLease = Pick<GatewayLease, 'commitBound' | 'leaseCovers' | 'isLeaseValid' | 'extendLease'>;
 
 export class SchemaLeaseStorage implements Storage {
   readonly #storage: Storage;

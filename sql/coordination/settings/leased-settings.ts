@@ -4,29 +4,45 @@
  * doubt confirms it before it runs statements, and loads the settings again if it was evicted.
  */
 
-import { type Env, type PeriodicTask, reportIfBug, type Ts, withTimeout } from '../../../base/index.ts';
+import { type PeriodicTask, recoverWith, reportIfBug, type Timers, type Ts, withTimeout } from '../../../base/index.ts';
 import { LOST_NOTICE_MS, noticeTriggeredTask, type Storage, type Transaction } from '../../../tikv-lite/index.ts';
 import { encodeCounter, parseCounter } from '../../metadata/json-records.ts';
 import { settingsVersionKey } from '../../metadata/meta-keys.ts';
 import { inTransaction, type TransactionWriter } from '../../metadata/metadata-transaction.ts';
+import { capabilitiesOf } from '../../metadata/storage-capabilities.ts';
+import type { GatewayLease } from '../membership/gateway-lease.ts';
 import type { GatewayRecord, SchemaRecords } from '../membership/gateway-records.ts';
-import type { SchemaSync } from '../schema-sync.ts';
+import type { SchemaFollower, SettingsFollower } from '../membership/lease-followers.ts';
+import type { Membership } from '../membership/membership.ts';
+import type { SettingsSync } from './settings-sync.ts';
 
 /** How often changes without a new version, such as those of earlier releases, are polled for if there are no notices. */
 const POLL_MS = 1000;
 /** The last part of a lease is not relied on, because PD's time jumps ahead when its leader changes. */
-export const LEASE_MARGIN_MS = 4000;
+const LEASE_MARGIN_MS = 4000;
 /** After this time, statements that need no table run with the settings as last loaded, so that an outage can be examined. */
 const MAX_COMMAND_DELAY_MS = 3000;
 
 type SettingsVersions = Pick<SchemaRecords, 'accountsVersion' | 'settingsVersion'>;
 
-export class LeasedSettings {
+export interface LeasedSettingsOptions {
+  readonly timers: Timers;
+  readonly storage: Storage;
+  readonly membership: Membership;
+  readonly lease: GatewayLease;
+  readonly schema: Pick<SchemaFollower, 'version'>;
+  /** Changes of accounts do not wait for a node without clients. */
+  readonly hasClients: boolean;
+}
+
+export class LeasedSettings implements SettingsSync, SettingsFollower {
   /** The versions that the gateway's record acknowledges. Undefined before `start`. */
-  loaded: SettingsVersions | undefined;
-  readonly #env: Env;
+  #loaded: SettingsVersions | undefined;
+  readonly #options: LeasedSettingsOptions;
   readonly #storage: Storage;
-  readonly #sync: SchemaSync;
+  readonly #lease: GatewayLease;
+  readonly #membership: Membership;
+  #polledSchemaVersion: number | undefined;
   #polled: SettingsVersions = { accountsVersion: '', settingsVersion: 0 };
   /** The registration under which the settings were loaded. */
   #loadedUnder: Ts | undefined;
@@ -37,22 +53,23 @@ export class LeasedSettings {
   #nextLoad: Promise<void> | undefined;
   #commandDelay: Promise<unknown> | undefined;
 
-  constructor(env: Env, storage: Storage, sync: SchemaSync) {
-    this.#env = env;
-    this.#storage = storage;
-    this.#sync = sync;
+  constructor(options: LeasedSettingsOptions) {
+    this.#options = options;
+    this.#storage = options.storage;
+    this.#lease = options.lease;
+    this.#membership = options.membership;
   }
 
-  /** `loadAll` must read the newest settings. From here on, changes on other gateways wait for it. */
+  /** From here on, changes on other gateways wait for `loadAll`. */
   async start(loadAll: (version: number) => Promise<void>): Promise<void> {
     this.#loadAll = loadAll;
-    this.loaded = this.#polled;
+    this.#loaded = this.#polled;
     // The first poll writes the record. The second one finds the changes that did not wait for it.
-    await this.#sync.poll();
-    await this.#sync.poll();
+    await this.#lease.poll();
+    await this.#lease.poll();
     await this.#load();
     this.#task = noticeTriggeredTask({
-      timers: this.#env.timers,
+      timers: this.#options.timers,
       notices: this.#storage.notices,
       topics: ['settings'],
       pollMs: POLL_MS,
@@ -60,51 +77,58 @@ export class LeasedSettings {
       round: () => this.#load(),
     });
     this.#task.start();
-    this.notePolled(this.#polled);
+    this.#notePolled(this.#polled);
   }
 
-  notePolled({ accountsVersion, settingsVersion }: SettingsVersions): void {
+  follow(records: SchemaRecords): void {
+    this.#polledSchemaVersion = records.schemaVersion;
+    this.#notePolled(records);
+  }
+
+  acknowledged(): Pick<GatewayRecord, 'accountsVersion' | 'settingsVersion'> {
+    const { accountsVersion } = this.#loaded ?? this.#polled;
+    return {
+      accountsVersion: this.#options.hasClients ? accountsVersion : undefined,
+      settingsVersion: this.#loaded?.settingsVersion,
+    };
+  }
+
+  #notePolled({ accountsVersion, settingsVersion }: SettingsVersions): void {
     this.#polled = { accountsVersion, settingsVersion };
-    if (!this.#hasLoaded(this.#polled) || this.#loadedUnder !== this.#sync.registeredTs) this.#task?.wake();
+    if (!this.#hasLoaded(this.#polled) || this.#loadedUnder !== this.#lease.registeredTs) this.#task?.wake();
   }
 
   #hasLoaded({ accountsVersion, settingsVersion }: SettingsVersions): boolean {
-    return this.loaded?.accountsVersion === accountsVersion && this.loaded.settingsVersion === settingsVersion;
+    return this.#loaded?.accountsVersion === accountsVersion && this.#loaded.settingsVersion === settingsVersion;
   }
 
   #load(): Promise<void> {
     this.#nextLoad ??= this.#lastLoad.then(async () => {
       this.#nextLoad = undefined;
-      const [versions, { registeredTs }] = [this.#polled, this.#sync];
+      const [versions, { registeredTs }] = [this.#polled, this.#lease];
       await this.#loadAll?.(versions.settingsVersion);
-      if (!this.#hasLoaded(versions)) this.#sync.pollSoon();
-      this.loaded = versions;
+      if (!this.#hasLoaded(versions)) this.#lease.pollSoon();
+      this.#loaded = versions;
       this.#loadedUnder = registeredTs;
     });
     this.#lastLoad = this.#nextLoad.catch(reportIfBug);
     return this.#nextLoad;
   }
 
-  /**
-   * Returns whether the settings are known, without a request, to include every completed change. Reads pass a margin of
-   * 0, so that they continue without PD for as long as the schema lease allows.
-   */
   areCurrent(marginMs = LEASE_MARGIN_MS): boolean {
-    return this.#sync.isLeaseValid(marginMs) && this.#loadedUnder === this.#sync.registeredTs;
+    return this.#lease.isLeaseValid(marginMs) && this.#loadedUnder === this.#lease.registeredTs;
   }
 
-  /** Resolves when the settings include every change that completed before the call. Rejects with TransactionError. */
   async confirm(): Promise<void> {
     // With full disks, reads continue without a lease.
-    const hasLease = (await this.#sync.extendLease(await this.#storage.currentTs())) === undefined;
-    if (!hasLease || this.#loadedUnder !== this.#sync.registeredTs) await this.#load();
+    const hasLease = (await this.#lease.extendLease(await this.#storage.currentTs())) === undefined;
+    if (!hasLease || this.#loadedUnder !== this.#lease.registeredTs) await this.#load();
   }
 
-  /** Like `confirm`, but never rejects, and waits only at the beginning of an outage. */
   delayCommand(): Promise<unknown> | undefined {
     if (this.areCurrent()) return undefined;
     this.#commandDelay ??= withTimeout(
-      this.#env.timers,
+      this.#options.timers,
       MAX_COMMAND_DELAY_MS,
       this.confirm().then(() => this.noteLeaseConfirmed(), reportIfBug),
     );
@@ -117,12 +141,12 @@ export class LeasedSettings {
 
   /** Commits `write` with a new version. Resolves when all gateways have loaded it, and all earlier changes. */
   async publish(write?: TransactionWriter): Promise<void> {
-    if (!this.#sync.features.has('stored-globals')) return;
+    if (!this.#membership.features.has('stored-globals')) return;
     const version = await this.announce(write);
-    await this.#sync.poll();
+    await this.#lease.poll();
     await this.#load();
     const hasLoaded = ({ settingsVersion = version }: GatewayRecord): boolean => settingsVersion >= version;
-    await this.#sync.waitForOtherGateways(hasLoaded, Number.POSITIVE_INFINITY);
+    await this.#membership.waitForOtherGateways(hasLoaded, Number.POSITIVE_INFINITY);
   }
 
   /** Like `publish`, but does not wait. Returns the new version. */
@@ -133,6 +157,21 @@ export class LeasedSettings {
     });
     this.#storage.notices?.publish('schema');
     return version;
+  }
+
+  /** A restore replaces the accounts as a part of a schema change. */
+  leasedAccountsVersion(): string | undefined {
+    if (!capabilitiesOf(this.#storage).leasesAccounts || !this.#lease.isLeaseValid(LEASE_MARGIN_MS)) return undefined;
+    const isPolled = this.#polledSchemaVersion === this.#options.schema.version;
+    return isPolled && this.#membership.features.has('leased-accounts') ? this.#polled.accountsVersion : undefined;
+  }
+
+  async untilAccountsLoaded(): Promise<void> {
+    this.#storage.notices?.publish('schema');
+    await this.#lease.poll().catch(recoverWith(() => (this.#polledSchemaVersion = undefined)));
+    const knows = ({ accountsVersion }: GatewayRecord, newest: SchemaRecords): boolean =>
+      accountsVersion === undefined || accountsVersion === newest.accountsVersion;
+    await this.#membership.waitForOtherGateways(knows, Number.POSITIVE_INFINITY);
   }
 
   async close(): Promise<void> {

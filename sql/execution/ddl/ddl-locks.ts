@@ -103,7 +103,7 @@ export async function withDdlLocks<T>(
 ): Promise<T> {
   const wait = serverLockWaitOf(context);
   const deadlineMs = catalog.clock.monotonicMs() + wait.timeoutMs;
-  return catalog.serverLocks.runDdl(wait, () => {
+  return catalog.locks.serverLocks.runDdl(wait, () => {
     const write = tableIds(statement, catalog, context);
     return context.usage.trackLocks(tableLockUses(write, 'EXCLUSIVE'), (setStatus) => {
       const queueWait: QueueWait = {
@@ -116,7 +116,7 @@ export async function withDdlLocks<T>(
         },
         mayRunOnline: blocksWritersItself(statement) && !onlyRenames(statement),
       };
-      return catalog.lockQueue.inTurn({ write }, queueWait, () => {
+      return catalog.locks.queue.inTurn({ write }, queueWait, () => {
         context.stage = undefined;
         setStatus(undefined);
         return withTableLocks({ statement, catalog, context, deadlineMs }, change);
@@ -171,7 +171,7 @@ async function withTableLocks<T>(
           return await catalog.withWritersDrained(ids, { ...wait, onQueued }, async () => {
             context.stage = undefined;
             setStatus('GRANTED');
-            if (catalog.isShared) await catalog.reload();
+            await catalog.versions.catchUp();
             return locked();
           });
         } finally {

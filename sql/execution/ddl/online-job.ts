@@ -119,7 +119,7 @@ export class OnlineJob {
   }
 
   async #waitForOldWriters(tableIds: readonly TableId[]): Promise<void> {
-    const { metadataLocks } = this.#catalog;
+    const { metadataLocks } = this.#catalog.locks;
     const own = this.#context.statement.ownLocks?.name;
     // A transaction that begins later may be waiting for this job, so unrelated DDL must not make it an old writer.
     const { version } = this.#catalog.snapshot();

@@ -48,7 +48,7 @@ export async function writeAndStoreVectorFormats<T>(
       const store = (): Promise<void> =>
         isTemporaryTable(target.table)
           ? change()
-          : catalog.serverLocks.withCommitLock(serverLockWaitOf(statement), change);
+          : catalog.locks.serverLocks.withCommitLock(serverLockWaitOf(statement), change);
       const choice = { database: target.database, table: target.table.name, column: name, vector, format, store };
       // During an online schema change nothing is stored, and the write itself gets the warning.
       if (target.table.job !== undefined || statement.transaction.deferVectorFormat?.(choice) !== true) await store();

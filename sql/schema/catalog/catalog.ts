@@ -28,17 +28,16 @@ import {
   tableRanges,
 } from '../../../engine/index.ts';
 import { type ClusterView, type Storage, type Transaction, TransactionError } from '../../../tikv-lite/index.ts';
-import { IdAllocator } from '../../coordination/ids/id-allocator.ts';
+import type { CoordinatedCatalog } from '../../coordination/catalog-link.ts';
+import type { Coordination } from '../../coordination/coordination.ts';
+import type { IdAllocator } from '../../coordination/ids/id-allocator.ts';
 import { counterDatabaseId, idAllocatorKeys } from '../../coordination/ids/stored-counter.ts';
-import { ExplicitLockManager } from '../../coordination/locks/explicit-locks.ts';
-import { LockQueue } from '../../coordination/locks/lock-queue.ts';
+import { localCoordination } from '../../coordination/local-coordination.ts';
+import type { Locks } from '../../coordination/locks/locks.ts';
 import { type HeldTableLock, MetadataLocks, type TableWait } from '../../coordination/locks/metadata-locks.ts';
-import { ServerLocks } from '../../coordination/locks/server-locks.ts';
-import { fixedFeatures, type GatewayFeatures } from '../../coordination/membership/gateway-features.ts';
-import { ddlLockKey } from '../../coordination/membership/gateway-records.ts';
-import { JobLeases } from '../../coordination/membership/job-lease.ts';
-import { SchemaLeaseStorage } from '../../coordination/membership/schema-lease-storage.ts';
-import type { SchemaSync } from '../../coordination/schema-sync.ts';
+import type { GatewayFeatures } from '../../coordination/membership/gateway-features.ts';
+import type { JobLeases } from '../../coordination/membership/job-lease.ts';
+import type { SchemaVersions } from '../../coordination/schema-versions.ts';
 import { encodeCounter, encodeRecord, parseCounter } from '../../metadata/json-records.ts';
 import {
   databaseKey,
@@ -300,26 +299,20 @@ export interface PlacementHook {
 export interface CatalogOptions {
   readonly clock: Clock;
   readonly timers: Timers;
-  /** Present when other gateways share the store. */
-  readonly sync?: SchemaSync | undefined;
-  /** The active feature version of a single server. Defaults to the newest. */
-  readonly featureVersion?: number | undefined;
+  /** The catalog starts and closes it. It defaults to that of a single server. */
+  readonly coordination?: Coordination | undefined;
   /** Whether changes record the previous definitions. Defaults to true. */
   readonly keepsHistory?: boolean | undefined;
 }
 
-export class Catalog {
+export class Catalog implements CoordinatedCatalog {
+  /** These are the services of its `Coordination` that DDL and writes use. Temporary tables have their own. */
   readonly storage: Storage;
   readonly features: GatewayFeatures;
   readonly leases: JobLeases;
   readonly ids: IdAllocator;
-  /** Held by transactions that write and by schema changes. */
-  readonly metadataLocks: MetadataLocks;
-  /** The global read lock and the backup lock. */
-  readonly serverLocks: ServerLocks;
-  /** Explicit locks that sessions hold, such as those of LOCK TABLES. */
-  readonly lockKeeper: ExplicitLockManager;
-  readonly lockQueue: LockQueue;
+  readonly locks: Locks;
+  readonly versions: SchemaVersions;
   readonly discarded: DiscardedRanges;
   readonly unfinished: UnfinishedChanges;
   readonly hiddenTables: HiddenTables;
@@ -332,7 +325,7 @@ export class Catalog {
   /** The storage without lease checks, used to load the schema that the lease covers. */
   readonly #storage: Storage;
   #lastChange: Promise<unknown> = Promise.resolve();
-  readonly #sync: SchemaSync | undefined;
+  readonly #coordination: Coordination;
   readonly clock: Clock;
   readonly #timers: Timers;
   /** Serializes DDL per table. */
@@ -354,35 +347,23 @@ export class Catalog {
   cluster: Pick<ClusterView, 'split' | 'scatter'> | undefined;
 
   private constructor(storage: Storage, snapshot: CatalogSnapshot, options: CatalogOptions) {
-    const { sync } = options;
-    this.#sync = sync;
-    this.features = sync?.features ?? fixedFeatures(options.featureVersion);
+    const { coordination = localCoordination(options, storage) } = options;
+    this.#coordination = coordination;
+    this.storage = coordination.storage;
+    this.features = coordination.features;
+    this.leases = coordination.leases;
+    this.ids = coordination.ids;
+    this.locks = coordination.locks;
+    this.versions = coordination.schemaVersions;
     this.clock = options.clock;
     this.#timers = options.timers;
-    this.leases = new JobLeases(sync?.gatewayId ?? `server-${options.clock.nowMs()}`, { isShared: sync !== undefined });
     this.#ddlLocks = new MetadataLocks({ ...options, version: () => 0 });
     this.#keepsHistory = options.keepsHistory ?? true;
     this.#storage = storage;
     this.history = new SchemaHistory(storage, options.timers);
-    this.storage = sync === undefined ? storage : new SchemaLeaseStorage(storage, sync);
-    this.metadataLocks = new MetadataLocks({ ...options, version: () => this.#snapshot.version });
-    this.serverLocks = new ServerLocks(options);
-    const locks = {
-      ...options,
-      storage,
-      metadataLocks: this.metadataLocks,
-      serverLocks: this.serverLocks,
-      others: sync,
-    };
-    this.lockQueue = new LockQueue({ ...locks, features: this.features });
-    this.lockKeeper = new ExplicitLockManager({
-      ...locks,
-      untilXaEnds: (conflicts, keepWaiting) => this.#untilXaEnds(conflicts, keepWaiting),
-    });
     this.discarded = new DiscardedRanges(storage);
     this.hiddenTables = new HiddenTables(this);
     this.unfinished = new UnfinishedChanges(this, options.timers);
-    this.ids = new IdAllocator(storage, sync);
     this.#snapshot = snapshot;
   }
 
@@ -390,7 +371,7 @@ export class Catalog {
   static async open(storage: Storage, options: CatalogOptions): Promise<Catalog> {
     const catalog = new Catalog(storage, new CatalogSnapshot(0, NO_TS, new Map(), new Map()), options);
     await catalog.reload();
-    await options.sync?.start(catalog);
+    await catalog.#coordination.start(catalog);
     if (catalog.#keepsHistory) await catalog.history.recoverCommitTimes(catalog.#snapshot.version);
     catalog.unfinished.start();
     return catalog;
@@ -481,18 +462,16 @@ export class Catalog {
     };
     for (;;) {
       const timeoutMs = Math.max(0, deadlineMs - this.clock.monotonicMs());
-      const locks = this.#sync ?? this.metadataLocks;
-      const done = await locks.withExclusiveLocks(tableIds, { ...wait, timeoutMs }, unlessPrepared);
+      const done = await this.locks.writers.withExclusiveLocks(tableIds, { ...wait, timeoutMs }, unlessPrepared);
       if (done !== undefined) return done.result;
-      await this.#untilXaEnds(conflicts, () => {
+      await this.untilXaEnds(conflicts, () => {
         wait.checkInterrupted?.();
         if (this.clock.monotonicMs() >= deadlineMs) throw sqlErrors.lockWaitTimeout();
       });
     }
   }
 
-  /** Resolves when no prepared XA transaction holds a conflicting table. `keepWaiting` aborts the wait by throwing. */
-  async #untilXaEnds(
+  async untilXaEnds(
     conflicts: (table: HeldTableLock) => boolean,
     keepWaiting: () => ValueOrPromise<void>,
   ): Promise<void> {
@@ -504,7 +483,7 @@ export class Catalog {
 
   /** True if other gateways share the store and so may briefly use an older schema. */
   get isShared(): boolean {
-    return this.#sync !== undefined;
+    return this.#coordination.isShared;
   }
 
   /**
@@ -518,14 +497,14 @@ export class Catalog {
   ): Promise<void> {
     for (
       let waitMs = 1;
-      this.metadataLocks.isWrittenBefore(tableId, version);
+      this.locks.metadataLocks.isWrittenBefore(tableId, version);
       waitMs = Math.min(2 * waitMs, MAX_RETRY_DELAY_MS)
     ) {
       await keepWaiting();
       await pause(this.#timers, waitMs);
     }
-    await this.#sync?.untilOldWritersEnd(tableId, version, keepWaiting);
-    await this.#untilXaEnds((held) => held.id === tableId && held.version < version, keepWaiting);
+    await this.versions.untilOldWritersEnd(tableId, version, keepWaiting);
+    await this.untilXaEnds((held) => held.id === tableId && held.version < version, keepWaiting);
   }
 
   /** Resolves when the job has ended. For `NO_JOB`, it resolves after a short pause. */
@@ -543,14 +522,10 @@ export class Catalog {
    * than `own`.
    */
   async checkTableUnlocked(schema: SchemaEdit, tableId: number, own: string | undefined): Promise<void> {
-    if (this.metadataLocks.tableLocksOn([tableId], own).length > 0) throw new TableIsChanging(NO_JOB);
-    if (this.#sync === undefined) return;
-    const key = ddlLockKey(tableId);
-    if ((await schema.transaction.get(key)) !== undefined) throw new TableIsChanging(NO_JOB);
-    schema.transaction.delete(key);
+    if (this.locks.metadataLocks.tableLocksOn([tableId], own).length > 0) throw new TableIsChanging(NO_JOB);
+    if (!(await this.locks.writers.excludeClaims(schema.transaction, tableId))) throw new TableIsChanging(NO_JOB);
   }
 
-  /** Drops the cached id ranges of a table to which another gateway had exclusive access. */
   dropCachedIdRanges(tableId: number): void {
     const table = this.#snapshot.tableById(tableId);
     if (table?.id === tableId) this.ids.forgetTable(table);
@@ -568,7 +543,7 @@ export class Catalog {
     this.#lastChange = queued.catch(reportIfBug);
     const result = await queued;
     // Wait until every gateway has loaded the change.
-    await this.#sync?.untilVersionLoaded(this.#snapshot.version);
+    await this.versions.untilLoaded(this.#snapshot.version);
     return result;
   }
 
@@ -627,8 +602,7 @@ export class Catalog {
     await this.#lastChange;
     await this.history.flush();
     await this.discarded.close();
-    await this.ids.close();
-    await this.#sync?.close();
+    await this.#coordination.close();
   }
 }
 

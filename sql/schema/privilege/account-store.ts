@@ -17,6 +17,7 @@ import {
   type ValueOrPromise,
 } from '../../../base/index.ts';
 import type { Storage } from '../../../tikv-lite/index.ts';
+import type { SettingsSync } from '../../coordination/settings/settings-sync.ts';
 import { accountsVersionKey } from '../../metadata/meta-keys.ts';
 import { commitMetadata, type TransactionWriter } from '../../metadata/metadata-transaction.ts';
 import { pagesOf } from '../../metadata/range-scans.ts';
@@ -174,12 +175,7 @@ export function newAccount(user: string, host: string): Account {
 const ROOT: Account = { ...newAccount('root', 'localhost'), grants: [ALL_PRIVILEGES_GRANT] };
 
 /** The lease under which a gateway of a cluster knows that its accounts are current. */
-export interface AccountsLease {
-  /** Returns a version that includes every completed change, or undefined if only a store can tell. */
-  leasedAccountsVersion(): string | undefined;
-  /** Resolves when every gateway knows of the changes that are committed, or has lost its lease. */
-  untilAccountsLoaded(): Promise<void>;
-}
+type AccountsLease = Pick<SettingsSync, 'leasedAccountsVersion' | 'untilAccountsLoaded'>;
 
 export interface AccountEdit {
   /** By `user@host`. Undefined deletes an account. */

@@ -20,7 +20,7 @@ const MAX_UNCOMMITTED_WAIT_SECONDS = 3_600;
 interface Observation {
   readonly tableId: number;
   readonly changes: number;
-  readonly writers: ReturnType<Catalog['metadataLocks']['writersOf']>;
+  readonly writers: ReturnType<Catalog['locks']['metadataLocks']['writersOf']>;
 }
 
 export class BulkLoadDetector {
@@ -37,7 +37,8 @@ export class BulkLoadDetector {
   /** Observes all the tables during one short wait. */
   async observe(tableIds: readonly number[], isClosed: () => boolean): Promise<readonly Observation[]> {
     if (tableIds.length === 0) return [];
-    const { statistics, metadataLocks } = this.#catalog;
+    const { statistics } = this.#catalog;
+    const { metadataLocks } = this.#catalog.locks;
     const observations = tableIds.map((tableId) => ({
       tableId,
       changes: statistics.changes(tableId),
@@ -49,7 +50,8 @@ export class BulkLoadDetector {
   }
 
   isLoading({ tableId, changes, writers }: Observation, nowSeconds: number): boolean {
-    const { statistics, metadataLocks } = this.#catalog;
+    const { statistics } = this.#catalog;
+    const { metadataLocks } = this.#catalog.locks;
     const since = this.#startTimes.get(tableId) ?? nowSeconds;
     const rows = statistics.rows(tableId) ?? 0;
     const changed = statistics.changes(tableId) - changes;

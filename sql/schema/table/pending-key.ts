@@ -9,7 +9,7 @@ import { SchemaChangedError } from '../../statement/statement-context.ts';
 import { type Catalog, NO_JOB } from '../catalog/catalog.ts';
 import type { WriteSession } from './write-session.ts';
 
-export type JobWaiter = Pick<Catalog, 'clock' | 'metadataLocks' | 'waitForJobEnd'>;
+export type JobWaiter = Pick<Catalog, 'clock' | 'locks' | 'waitForJobEnd'>;
 
 export interface PendingKeyTables {
   readonly parent: TableInfo;
@@ -25,7 +25,7 @@ export async function waitForPendingKey(
   { parent, child, version }: PendingKeyTables,
 ): Promise<never> {
   // The validation starts only when the transactions that wrote these tables under an older schema have ended.
-  if ([parent, child].some(({ id }) => catalog.metadataLocks.isWrittenBefore(id, version, transaction)))
+  if ([parent, child].some(({ id }) => catalog.locks.metadataLocks.isWrittenBefore(id, version, transaction)))
     throw new TransactionError('deadlock', 'ADD FOREIGN KEY waits for a transaction that needs the key');
   const deadlineMs = catalog.clock.monotonicMs() + waitTimeoutMs;
   statement.stage = 'Waiting for table metadata lock';

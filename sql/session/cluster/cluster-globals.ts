@@ -8,15 +8,16 @@
 
 import { keyOf, reportIfBug, type Timers, withTimeout } from '../../../base/index.ts';
 import type { Datum } from '../../../engine/index.ts';
-import type { Reader, Storage, Transaction } from '../../../tikv-lite/index.ts';
+import type { Reader, Transaction } from '../../../tikv-lite/index.ts';
+import type { ClusterCoordination } from '../../coordination/cluster-coordination.ts';
 import { type GatewayRecord, readSchemaRecords } from '../../coordination/membership/gateway-records.ts';
-import type { SchemaSync } from '../../coordination/schema-sync.ts';
 import { encodeRecord, readRecord } from '../../metadata/json-records.ts';
 import { inTransaction, type TransactionWriter } from '../../metadata/metadata-transaction.ts';
 import type { LoggedSession } from '../monitoring/logs/logged-session.ts';
 import { isLocalVariable, withLinkedGlobals } from '../variables/global-value.ts';
 import { readPersisted, variableOfText, variableText } from '../variables/persisted-variables.ts';
-import { findVariable, type VariableDefinition } from '../variables/variable-definition.ts';
+import { findVariable, requireVariable } from '../variables/variable-definition.ts';
+import type { SharedGlobals, SharedGlobalsOptions } from './shared-globals.ts';
 
 const GLOBALS_KEY = keyOf('mshoal:globals');
 const RPC_TIMEOUT_MS = 3000;
@@ -38,17 +39,12 @@ interface GlobalsRecord {
 
 const NO_GLOBALS: GlobalsRecord = { generation: 0, startup: {}, assigned: {}, previous: {} };
 
-export interface ClusterGlobalsOptions {
+export interface ClusterGlobalsOptions extends SharedGlobalsOptions {
   readonly timers: Timers;
-  readonly storage: Storage;
-  readonly sync: SchemaSync;
-  /** The values with which this gateway has started. */
-  readonly persisted: ReadonlyMap<string, Datum>;
-  /** Changes this gateway's copy. Undefined stands for the default. */
-  apply(definition: VariableDefinition, value: Datum | undefined, author: LoggedSession | undefined): void;
+  readonly cluster: ClusterCoordination;
 }
 
-export class ClusterGlobals {
+export class ClusterGlobals implements SharedGlobals {
   readonly #options: ClusterGlobalsOptions;
   #applied: Values;
   /** The generation and the settings version at the last load. */
@@ -62,7 +58,7 @@ export class ClusterGlobals {
   constructor(options: ClusterGlobalsOptions) {
     this.#options = options;
     this.#applied = sharedValues(options.persisted);
-    const { rpc } = options.sync;
+    const { rpc } = options.cluster;
     rpc.setHandlerForKind('globals', () => Object.entries(this.#unstored));
     rpc.setHandlerForKind('set-global', (body) => {
       const { name, value } = body as { readonly name: string; readonly value: string };
@@ -71,20 +67,19 @@ export class ClusterGlobals {
     });
   }
 
-  /** Prepares the record for a starting gateway. Call it before `LeasedSettings.start`. */
   async join(): Promise<void> {
-    const { storage, sync } = this.#options;
+    const { storage, cluster } = this.#options;
     const reader = storage.snapshot(await storage.currentTs());
     const record = await readRecord<GlobalsRecord>(reader, GLOBALS_KEY);
     if (record === undefined) return this.#fetchUnstored();
     if (areEqual(effectiveValues(record), await startupValues(reader))) return;
-    const probe = await sync.settings.announce();
+    const probe = await cluster.settings.announce();
     const responds = ({ settingsVersion = 0 }: GatewayRecord): boolean => settingsVersion >= probe;
-    await sync.waitForOtherGateways(
+    await cluster.membership.waitForOtherGateways(
       (gateway, { gateways }) => !hasStarted(gateway) || [...gateways.values()].some(responds),
       Number.POSITIVE_INFINITY,
     );
-    await sync.settings.announce(
+    await cluster.settings.announce(
       editRecord(async (old, transaction) => {
         const startup = await startupValues(transaction);
         const { gateways } = await readSchemaRecords(transaction);
@@ -94,10 +89,9 @@ export class ClusterGlobals {
     );
   }
 
-  /** Applies the stored values, unless it has done so at this version of the settings. */
   async load(version: number): Promise<void> {
-    const { storage, sync } = this.#options;
-    if (version === this.#version || !sync.features.has('stored-globals')) return;
+    const { storage, cluster } = this.#options;
+    if (version === this.#version || !cluster.features.has('stored-globals')) return;
     const read = async (): Promise<GlobalsRecord | undefined> =>
       readRecord(storage.snapshot(await storage.currentTs()), GLOBALS_KEY);
     const withSurviving = (old: GlobalsRecord): GlobalsRecord => {
@@ -106,7 +100,7 @@ export class ClusterGlobals {
     };
     let record = await read();
     if (record === undefined || !areEqual(withSurviving(record).assigned, record.assigned)) {
-      await sync.settings.announce(editRecord(withSurviving));
+      await cluster.settings.announce(editRecord(withSurviving));
       record = (await read()) ?? NO_GLOBALS;
     }
     this.#apply(effectiveValues(record));
@@ -115,21 +109,22 @@ export class ClusterGlobals {
     this.#version = version;
   }
 
-  /** Resolves when every gateway has the values. `persist` is committed together with them. */
   async set(
-    values: Iterable<readonly [string, Datum]>,
+    values: readonly (readonly [string, Datum])[],
     persist?: TransactionWriter,
     author?: LoggedSession,
   ): Promise<void> {
     const assigned = sharedValues(values);
     this.#authors.set(assigned, author);
     await this.#share(assigned, persist).finally(() => this.#authors.delete(assigned));
+    for (const [name, value] of values) if (isLocalVariable(name)) this.#options.apply(requireVariable(name), value);
+    this.#options.noteChange(author);
   }
 
   async #share(assigned: Values, persist: TransactionWriter | undefined): Promise<void> {
-    const { storage, sync } = this.#options;
-    if (sync.features.has('stored-globals') || (await sync.features.isActive('stored-globals'))) {
-      return sync.settings.publish(
+    const { storage, cluster } = this.#options;
+    if (cluster.features.has('stored-globals') || (await cluster.features.isActive('stored-globals'))) {
+      return cluster.settings.publish(
         editRecord(async (old, transaction) => {
           await persist?.(transaction);
           return { ...old, assigned: { ...old.assigned, ...assigned } };
@@ -147,7 +142,8 @@ export class ClusterGlobals {
       const [definition, text] = [findVariable(name), values[name]];
       if (definition === undefined || text === this.#applied[name]) continue;
       const [, author] = [...this.#authors].find(([assigned]) => name in assigned && assigned[name] === text) ?? [];
-      this.#options.apply(definition, text === undefined ? undefined : variableOfText(definition, text), author);
+      this.#options.apply(definition, text === undefined ? undefined : variableOfText(definition, text));
+      this.#options.noteChange(author);
     }
     this.#applied = values;
   }
@@ -173,10 +169,10 @@ export class ClusterGlobals {
   }
 
   async #sendToOthers(request: object): Promise<readonly Promise<unknown>[]> {
-    const { sync } = this.#options;
-    return (await sync.gateways())
-      .filter(({ gatewayId, hasClients }) => gatewayId !== sync.gatewayId && hasClients !== false)
-      .map(({ gatewayId }) => sync.rpc.sendRequest(gatewayId, request, RPC_TIMEOUT_MS));
+    const { cluster } = this.#options;
+    return (await cluster.membership.gateways())
+      .filter(({ gatewayId, hasClients }) => gatewayId !== cluster.membership.gatewayId && hasClients !== false)
+      .map(({ gatewayId }) => cluster.rpc.sendRequest(gatewayId, request, RPC_TIMEOUT_MS));
   }
 }
 

@@ -75,11 +75,10 @@ export async function runAdmin(
  * is that of the oldest job, or this gateway.
  */
 async function showOverview(session: Session): Promise<CommandResult> {
-  const { storage, address, gateways } = session.server;
+  const { storage, gateways } = session.server;
   const jobs = await runningJobsOf(storage);
-  const self = gateways?.gatewayId ?? jobs[0]?.owner ?? address;
+  const { ownId: self, ownerAddress } = await gateways.locateOwner(jobs[0]?.owner);
   const owner = jobs[0]?.owner ?? self;
-  const ownerAddress = owner === self ? address : ((await gateways?.addressOf(owner)) ?? '');
   const described = jobs.map(
     ({ id, type, state, rowCount }) => `ID:${id}, Type:${type}, State:${state}, RowCount:${rowCount}`,
   );

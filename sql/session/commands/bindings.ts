@@ -53,7 +53,7 @@ async function applyBindingEdit(
 ): Promise<void> {
   if (scope === 'global') {
     await server.bindings.changeGlobal(digest, edit);
-    await server.settings?.publish();
+    await server.settings.publish();
   } else state.planning.useBindings(server.bindings.changeSession(state.planning.bindings, digest, edit));
 }
 

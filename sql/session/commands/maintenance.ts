@@ -68,8 +68,7 @@ async function runKill(session: Session, statement: KillStatement, source: Buffe
   const target = processes.find(connectionId);
   if (!(await mayKill(session, connectionId, target))) throw sqlErrors.killDenied(connectionId);
   if (target !== undefined) target.kill(statement.target);
-  else if (gateways !== undefined) await gateways.kill(connectionId, statement.target);
-  else throw sqlErrors.noSuchThread(connectionId);
+  else await gateways.kill(connectionId, statement.target);
   if (target === session.process && statement.target === 'query') session.checkKilled();
 }
 
@@ -81,7 +80,7 @@ async function mayKill(session: Session, connectionId: number, target: Process |
   const { access, server } = session;
   const isAdministrator = access.hasGlobalPrivilege('SUPER', 'CONNECTION_ADMIN');
   if (isAdministrator && access.hasGlobalPrivilege('SYSTEM_USER')) return true;
-  const found = target ?? (await server.gateways?.processes())?.find(({ id }) => id === connectionId);
+  const found = target ?? (await server.gateways.processes()).find(({ id }) => id === connectionId);
   // A connection that no gateway has listed is not killed: its gateway may only have failed to respond.
   if (found === undefined) throw sqlErrors.noSuchThread(connectionId);
   if (session.process.ownsConnectionsOf(found.user)) return true;
@@ -99,7 +98,7 @@ async function runFlush(session: Session, statement: FlushStatement): Promise<vo
   if (statement.targets.includes('privileges')) {
     await session.server.accounts.reload();
     session.server.usage.resetCounters();
-    await session.server.gateways?.resetUsage('all');
+    await session.server.gateways.resetUsage('all');
   }
   if (statement.targets.includes('status')) {
     session.usage.counters.reset();
@@ -107,7 +106,7 @@ async function runFlush(session: Session, statement: FlushStatement): Promise<vo
   }
   if (statement.targets.includes('user_resources')) {
     session.server.usage.resetHourlyUsage();
-    await session.server.gateways?.resetUsage('hourly');
+    await session.server.gateways.resetUsage('hourly');
   }
   if (statement.targets.some((target) => target.endsWith('logs'))) await session.server.logs.reopen();
   if (statement.targets.some((target) => target === 'logs' || target === 'binary logs')) await rotateBinaryLog(session);
@@ -118,7 +117,7 @@ async function runReset(session: Session, statement: ResetStatement): Promise<vo
   if (what === 'master' || what === 'binary') return resetBinaryLogs(session, statement.target);
   if (what !== 'persist') throw sqlErrors.notSupportedYet(`RESET ${statement.target.toUpperCase()}`);
   await session.server.persisted.reset(name === '' ? undefined : name);
-  await session.server.settings?.publish();
+  await session.server.settings.publish();
 }
 
 function maintenanceText(operation: string, ofPartitions: boolean): readonly MaintenanceMessage[] {

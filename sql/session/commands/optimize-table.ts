@@ -28,7 +28,7 @@ export async function optimizeTable(
 }
 
 async function compact(session: Session, ranges: readonly KeyRange[]): Promise<readonly MaintenanceMessage[]> {
-  const { cluster, gateways, sharedPlanner } = session.server;
+  const { cluster, sharedPlanner } = session.server;
   const unsupported = (what: string): readonly MaintenanceMessage[] => {
     const { errno, message } = sqlErrors.notSupportedYet(`compaction by OPTIMIZE TABLE ${what}`);
     session.state.warn({ level: 'Warning', errno, message: `${message}; only the statistics were updated` });
@@ -36,7 +36,7 @@ async function compact(session: Session, ranges: readonly KeyRange[]): Promise<r
   };
   if (cluster !== undefined && !capabilitiesOf(cluster).compactsOnRequest) return unsupported('on TiKV');
   if (cluster?.compact === undefined) return [];
-  if (gateways !== undefined && !sharedPlanner.catalog.features.has('manual-compaction'))
+  if (sharedPlanner.catalog.isShared && !sharedPlanner.catalog.features.has('manual-compaction'))
     return unsupported('before the upgrade of the cluster is finished');
   const failures = await cluster
     .compact(ranges, () => session.checkKilled())

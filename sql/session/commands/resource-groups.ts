@@ -48,7 +48,7 @@ async function runResourceGroup(
     return group;
   });
   resources.groupsChanged();
-  await session.server.settings?.publish();
+  await session.server.settings.publish();
 }
 
 /** Throws 3651 and 3657. */
@@ -91,7 +91,7 @@ async function runQueryWatch(session: Session, statement: QueryWatchStatement): 
   if (statement.action === 'remove') {
     if (!(await resources.groups.unwatch(statement.id))) throw sqlErrors.wrongResourceGroupOption('QUERY WATCH REMOVE');
     resources.groupsChanged();
-    await session.server.settings?.publish();
+    await session.server.settings.publish();
     return undefined;
   }
   const options = new Map(statement.options.map(({ name, value }) => [name, value]));
@@ -112,7 +112,7 @@ async function runQueryWatch(session: Session, statement: QueryWatchStatement): 
     source: 'manual',
   });
   resources.groupsChanged();
-  await session.server.settings?.publish();
+  await session.server.settings.publish();
   return { columns: WATCH_COLUMNS, rows: [[id]] };
 }
 

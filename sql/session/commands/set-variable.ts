@@ -13,7 +13,7 @@ import {
   valueFormatterOf,
 } from '../../../engine/index.ts';
 import type { VariableScope } from '../../../parser/index.ts';
-import { inTransaction, type TransactionWriter } from '../../metadata/metadata-transaction.ts';
+import type { TransactionWriter } from '../../metadata/metadata-transaction.ts';
 import { areReadEngines } from '../../planning/plan/read-engines.ts';
 import { isClientCharset } from '../../protocol/mysql/messages/client-charset.ts';
 import { reportIgnored } from '../../statement/compatibility.ts';
@@ -21,7 +21,6 @@ import { conflictsWithFixedSetting } from '../replication/binlog-variables.ts';
 import type { Session } from '../state/session.ts';
 import { snapshotTimestamp } from '../state/stale-reads.ts';
 import { GC_LIFE_TIME, gcLifeTimeValue, storeGcSetting } from '../variables/gc-settings.ts';
-import { applyGlobal, isLocalVariable, withLinkedGlobals } from '../variables/global-value.ts';
 import { ignoredSetting } from '../variables/ignored-variables.ts';
 import { findLocale } from '../variables/locales.ts';
 import { persistingWriter } from '../variables/persisted-variables.ts';
@@ -202,17 +201,12 @@ async function storeVariableValue(session: Session, { scope, definition }: SetTa
   if (isPersisted) await persisted.reload();
 }
 
-async function assignGlobals(
+function assignGlobals(
   { server, process }: Session,
   values: readonly (readonly [string, Datum])[],
   persist: TransactionWriter | undefined,
 ): Promise<void> {
-  const { clusterGlobals, storage, logs } = server;
-  if (clusterGlobals !== undefined) await clusterGlobals.set(values, persist, process.logFields);
-  else if (persist !== undefined) await inTransaction(storage, persist);
-  for (const [name, value] of withLinkedGlobals(values))
-    if (clusterGlobals === undefined || isLocalVariable(name)) applyGlobal(server, requireVariable(name), value);
-  logs.settingsChanged(process.logFields);
+  return server.sharedGlobals.set(values, persist, process.logFields);
 }
 
 /**

@@ -98,13 +98,16 @@ async function prepareDurably({ server, planner, xa }: Session, branch: XaBranch
   const { transaction } = branch;
   branch.phase = 'preparing';
   try {
-    await server.branches.prepare(branch, transaction ? planner.catalog.metadataLocks.locksHeldBy(transaction) : []);
+    await server.branches.prepare(
+      branch,
+      transaction ? planner.catalog.locks.metadataLocks.locksHeldBy(transaction) : [],
+    );
   } catch (error) {
     xa.detach();
     throw error;
   } finally {
     // From here on, the transaction's record makes DDL wait.
-    if (transaction !== undefined) planner.catalog.metadataLocks.release(transaction);
+    if (transaction !== undefined) planner.catalog.locks.metadataLocks.release(transaction);
   }
 }
 

@@ -93,12 +93,12 @@ export async function dumpLog(session: Session, command: DumpCommand, open: () =
     heartbeatMs: heartbeatMs(session),
     filterStatement: statementFilterOf(globals, identity),
   };
-  const startedTs = gateways && (await session.server.storage.currentTs());
+  const startedTs = await gateways.replicaStartTs();
   const reader = new BinlogDumpReader(client, request);
   session.process.reader = reader;
   replicas.startDump(session.process.connectionId, { ...identity, reader, startedTs });
   // Errors are ignored, because an unreachable gateway cannot keep a dump connection alive.
-  gateways?.announceReplica(identity, startedTs).catch(reportIfBug);
+  gateways.announceReplica(identity, startedTs).catch(reportIfBug);
   try {
     await reader.read(binlog);
   } finally {

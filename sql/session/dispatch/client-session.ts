@@ -219,7 +219,7 @@ export class ClientSession implements ReusableSession {
     this.#dispatcher.begin();
     let done: ValueOrPromise<T>;
     try {
-      const delay = this.session.server.settings?.delayCommand();
+      const delay = this.session.server.settings.delayCommand();
       done = delay === undefined ? run() : delay.then(run);
     } catch (error) {
       return this.#failCommand(error);

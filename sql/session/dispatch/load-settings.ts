@@ -2,7 +2,6 @@
 
 import type { ServerContext } from '../state/server-context.ts';
 import { loadGcSettings } from '../variables/gc-settings.ts';
-import { applyGlobal, isLocalVariable } from '../variables/global-value.ts';
 
 /** Each of these checks one key, and reads more only if it has changed. */
 async function refreshVersionedSettings({ accounts, logSettings, resources, bindings }: ServerContext): Promise<void> {
@@ -12,13 +11,12 @@ async function refreshVersionedSettings({ accounts, logSettings, resources, bind
 
 /** Completes the settings of a starting server. A gateway then follows the changes that others make. */
 export async function followSettings(server: ServerContext): Promise<void> {
-  const { settings, clusterGlobals, persisted, storage, globals } = server;
-  if (settings === undefined || clusterGlobals === undefined) return loadGcSettings(storage, globals);
-  await clusterGlobals.join();
+  const { settings, sharedGlobals, persisted, storage, globals } = server;
+  await sharedGlobals.join();
   let loadedVersion: number | undefined;
   await settings.start(async (version) => {
     // The records of the binlog and of garbage collection take precedence over the variables that show them.
-    await clusterGlobals.load(version);
+    await sharedGlobals.load(version);
     const more = version === loadedVersion ? [] : [persisted.reload(), loadGcSettings(storage, globals)];
     await Promise.all([refreshVersionedSettings(server), ...more]);
     loadedVersion = version;
@@ -27,12 +25,10 @@ export async function followSettings(server: ServerContext): Promise<void> {
 
 /** Applies the settings on all gateways after a restore has written them directly to the storage. */
 export async function applyRestoredSettings(server: ServerContext): Promise<void> {
-  const { accounts, clusterGlobals, persisted, storage, globals, logs } = server;
+  const { accounts, sharedGlobals, persisted, storage, globals, logs } = server;
   await accounts.reload();
   await persisted.reload();
-  await clusterGlobals?.set(persisted.all());
-  for (const [definition, value] of persisted.assignments())
-    if (clusterGlobals === undefined || isLocalVariable(definition.name)) applyGlobal(server, definition, value);
+  await sharedGlobals.set(persisted.assignments().map(([{ name }, value]) => [name, value]));
   await loadGcSettings(storage, globals);
   logs.settingsChanged();
   await refreshVersionedSettings(server);

@@ -4,16 +4,14 @@ import { type Env, memoryShares, type OutsideFiles, randomHex, TemporaryFiles } 
 import { type Datum, findTimeZone, UTC } from '../../../engine/index.ts';
 import { Normalizer } from '../../../parser/index.ts';
 import type { ClusterClock } from '../../../tikv-lite/index.ts';
-import { ClusterUserLocks } from '../../coordination/locks/cluster-user-locks.ts';
-import { UserLocks } from '../../coordination/locks/user-locks.ts';
-import type { SchemaSync } from '../../coordination/schema-sync.ts';
+import type { Coordination } from '../../coordination/coordination.ts';
 import { ServerFiles } from '../../execution/files/server-files.ts';
 import { AccountStore } from '../../schema/privilege/account-store.ts';
 import { AccountUsage } from '../../schema/privilege/account-usage.ts';
 import { MemoryAccount } from '../../statement/memory-account.ts';
 import { ClockHistory } from '../cluster/clock-history.ts';
-import { ClusterGlobals } from '../cluster/cluster-globals.ts';
-import { GatewayGroup } from '../cluster/gateway-group.ts';
+import type { GatewayGroup, LocalGatewayServices } from '../cluster/gateway-group.ts';
+import type { SharedGlobals, SharedGlobalsOptions } from '../cluster/shared-globals.ts';
 import { AccountActivities } from '../monitoring/account-activity.ts';
 import { DeadlockLog, MAX_REPORTED_LOCK_BYTES } from '../monitoring/locks/deadlock-log.ts';
 import { defaultLogFiles, ServerLogs } from '../monitoring/logs/server-logs.ts';
@@ -47,7 +45,7 @@ export interface SessionLayerOptions extends ServerServices {
   readonly isShared?: boolean | undefined;
   /** The host under which the cluster lists this gateway. The default is `bind_address`. */
   readonly advertisedHost?: string | undefined;
-  /** See `ServerContext.sharesPort`. */
+  /** Clients cannot choose their gateway, so the process list covers all gateways. */
   readonly sharesPort?: boolean | undefined;
   /** Distinguishes gateways that have no MySQL port of their own. */
   readonly advertisedPort?: number | undefined;
@@ -87,6 +85,13 @@ export interface SessionLayerOptions extends ServerServices {
     | undefined;
 }
 
+/** The services that differ between a single server and a gateway, and the constructors of those that need sessions. */
+export interface SessionCoordination {
+  readonly coordination: Coordination;
+  newGatewayGroup(local: LocalGatewayServices): GatewayGroup;
+  newSharedGlobals(options: SharedGlobalsOptions): SharedGlobals;
+}
+
 /** Returns the host:port on which clients connect. */
 export function addressOf({
   variables,
@@ -100,10 +105,12 @@ export function addressOf({
 export async function openServerContext(
   options: SessionLayerOptions & { readonly env: { readonly clock: ClusterClock } },
   sharedPlanner: StatementPlanner,
-  sync: SchemaSync | undefined,
+  { coordination, newGatewayGroup, newSharedGlobals }: SessionCoordination,
   offload?: PlanOffload,
 ): Promise<ServerContext> {
-  const { env, storage, binlog } = options;
+  const { env, storage, binlog, members } = options;
+  const { settings, userLocks } = coordination;
+  const address = addressOf(options);
   const uuid = await serverUuid(storage, env.random);
   const version = serverVersion(options.version, await announcedVersion(storage, options.mysqlVersion));
   const directory = options.variables['datadir'] === undefined ? undefined : String(options.variables['datadir']);
@@ -120,9 +127,8 @@ export async function openServerContext(
   const globals = new GlobalVariables(fixed, computedBinlogVariables(binlog));
   const shares = memoryShares(env.host);
   const processes = new ProcessList(env.clock);
-  const userLocks = new UserLocks();
   const replicas = new ReplicaList();
-  const cut = (connectionId: number): void => processes.find(connectionId)?.kill('connection');
+  userLocks.onLocksLost((connectionId) => processes.find(connectionId)?.kill('connection'));
   const persisted = new PersistedVariables(storage);
   await persisted.reload();
   for (const [definition, value] of persisted.assignments()) globals.set(definition, value);
@@ -132,18 +138,18 @@ export async function openServerContext(
   const resources = new ResourceControl({
     env,
     groups: await ResourceGroupStore.open(storage),
-    address: addressOf(options),
-    isShared: options.isShared === true,
+    address,
+    isShared: coordination.isShared,
   });
   resources.setConcurrencyLimit(globals.number('innodb_thread_concurrency'));
   const logs = new ServerLogs({ env, globals, status, version, directory });
-  const accounts = await AccountStore.open(storage, sync);
+  const accounts = await AccountStore.open(storage, settings);
   const deadlocks = new DeadlockLog({
     env,
     processes,
     globals,
     logger: options.logger,
-    elsewhere: (ids) => context.gateways?.otherTransactions({ ids, lockBytes: MAX_REPORTED_LOCK_BYTES }),
+    elsewhere: (ids) => context.gateways.otherTransactions({ ids, lockBytes: MAX_REPORTED_LOCK_BYTES }),
   });
   const context: ServerContext = {
     sharedPlanner,
@@ -165,38 +171,21 @@ export async function openServerContext(
     branches: new XaTransactions({
       env,
       storage,
-      gateways: sync,
-      serverLocks: sharedPlanner.catalog.serverLocks,
-      address: addressOf(options),
+      registration: coordination.registration,
+      serverLocks: coordination.locks.serverLocks,
+      address,
       logger: options.logger,
     }),
-    clusterLocks: sync && new ClusterUserLocks({ env, storage, gateways: sync, local: userLocks, cut }),
-    address: addressOf(options),
-    sharesPort: options.sharesPort === true,
-    gateways:
-      sync &&
-      new GatewayGroup(sync, {
-        processes,
-        replicas,
-        logs,
-        deadlocks,
-        clock: env.clock,
-        members: options.members,
-        usage,
-      }),
-    settings: sync?.settings,
-    clusterGlobals:
-      sync &&
-      new ClusterGlobals({
-        timers: env.timers,
-        storage,
-        sync,
-        persisted: persisted.all(),
-        apply: (definition, value, author) => {
-          applyGlobal(context, definition, value === undefined ? globals.defaultOf(definition) : value);
-          logs.settingsChanged(author);
-        },
-      }),
+    address,
+    gateways: newGatewayGroup({ address, processes, replicas, logs, deadlocks, clock: env.clock, members, usage }),
+    settings,
+    sharedGlobals: newSharedGlobals({
+      storage,
+      persisted: persisted.all(),
+      apply: (definition, value) =>
+        applyGlobal(context, definition, value === undefined ? globals.defaultOf(definition) : value),
+      noteChange: (author) => logs.settingsChanged(author),
+    }),
     sharedPlans: new PlanCache(shares.keptPlansBytes),
     bindings: await BindingStore.open(storage),
     runningStatementMemory: new RunningStatementMemory(shares.planBytes, env.host),
@@ -216,7 +205,7 @@ export async function openServerContext(
     transactionBytes: Math.min(options.memory?.transactionBytes ?? MAX_TRANSACTION_BYTES, MAX_TRANSACTION_BYTES),
     memoryBudget: options.memoryBudget,
     cluster: options.cluster,
-    members: options.members,
+    members,
     offload,
     columnar: options.columnarStatus,
     binlog,
@@ -225,7 +214,7 @@ export async function openServerContext(
     backups: options.backups,
     reloadCertificate: options.reloadCertificate,
     files: serverFilesOf(options),
-    gtidClaims: new GtidClaims(storage, sharedPlanner.catalog.features, binlog),
+    gtidClaims: new GtidClaims(storage, coordination.features, binlog),
     openDecoder: options.openDecoder,
     replicas,
     version,

@@ -35,8 +35,7 @@ export class SqlSessionFactory implements SessionFactory<ClientSession> {
   }
 
   get newConnectionId(): (() => number) | undefined {
-    const { gateways } = this.#server;
-    return gateways && (() => gateways.newConnectionId());
+    return this.#server.gateways.newConnectionId;
   }
 
   /** One connection more than max_connections is reserved for an administrator. */
@@ -61,7 +60,7 @@ export class SqlSessionFactory implements SessionFactory<ClientSession> {
   }
 
   get #isUpToDate(): boolean {
-    return this.#server.accounts.isUpToDate && this.#server.settings?.areCurrent() !== false;
+    return this.#server.accounts.isUpToDate && this.#server.settings.areCurrent();
   }
 
   async findAccount(user: string, host: string): Promise<AccountCredentials | undefined> {
@@ -75,7 +74,7 @@ export class SqlSessionFactory implements SessionFactory<ClientSession> {
     const waitMs = capabilitiesOf(storage).accountsWaitMs;
     let cause = `no response within ${waitMs / 1000} seconds`;
     try {
-      const confirmed = settings?.areCurrent() === false ? settings.confirm() : undefined;
+      const confirmed = settings.areCurrent() ? undefined : settings.confirm();
       const refreshed = accounts.refresh();
       if (confirmed === undefined && refreshed === undefined) return;
       if (await withTimeout(env.timers, waitMs, Promise.all([refreshed, confirmed]))) return;

@@ -28,7 +28,7 @@ export function holdsTransactionOrLock(session: Session): boolean {
     session.xa.branch !== undefined ||
     session.gtidNext.isExplicit ||
     !locks.isEmpty ||
-    server.userLocks.namesOf(identity.connectionId).length > 0
+    server.userLocks.locksOf(identity.connectionId).length > 0
   );
 }
 

@@ -221,7 +221,7 @@ export class StatementDispatcher implements StatementRunner {
 
   #checkStateAndCommitImplicitly(statement: Statement, traits: StatementTraits): ValueOrPromise<void> {
     const { server, transaction } = this.#session;
-    if (!traits.refusedOnReadOnlyServer || server.settings?.areCurrent() !== false)
+    if (!traits.refusedOnReadOnlyServer || server.settings.areCurrent())
       return this.#checkStateAndCommit(statement, traits);
     return chain(transaction.waitFor(server.settings.confirm()), () => this.#checkStateAndCommit(statement, traits));
   }

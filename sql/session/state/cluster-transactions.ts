@@ -1,6 +1,6 @@
 /** Collects the open transactions of this server and of the other gateways. */
 
-import type { ValueOrPromise } from '../../../base/index.ts';
+import { chain, type ValueOrPromise } from '../../../base/index.ts';
 import { type TransactionReport, transactionReports } from '../monitoring/locks/transaction-reports.ts';
 import type { ServerContext } from './server-context.ts';
 
@@ -13,6 +13,6 @@ export function clusterTransactions(
   withLocks: boolean,
 ): ValueOrPromise<readonly TransactionReport[]> {
   const own = transactionReports(processes.all(), env.clock, { lockBytes: withLocks ? LOCAL_LOCK_BYTES : 0 });
-  const others = gateways?.otherTransactions({ lockBytes: withLocks ? MAX_REMOTE_LOCK_REPORT_BYTES : 0 });
-  return others === undefined ? own : others.then((reports) => [...own, ...reports]);
+  const others = gateways.otherTransactions({ lockBytes: withLocks ? MAX_REMOTE_LOCK_REPORT_BYTES : 0 });
+  return chain(others, (reports) => [...own, ...reports]);
 }

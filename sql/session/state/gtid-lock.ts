@@ -10,7 +10,7 @@ interface GtidOwner {
   readonly env: Env;
   readonly identity: { readonly connectionId: number };
   readonly locks: { readonly patience: LockWaitOptions };
-  readonly server: Pick<ServerContext, 'clusterLocks' | 'userLocks'>;
+  readonly server: Pick<ServerContext, 'userLocks'>;
 }
 
 const LOCK_POLL_MS = 50;
@@ -24,9 +24,7 @@ export async function lockGtid(session: GtidOwner, gtid: string): Promise<void> 
   const { patience } = locks;
   const name = LOCK_NAME_PREFIX + gtid;
   const tryLock = async (): Promise<boolean> =>
-    server.clusterLocks === undefined
-      ? server.userLocks.tryAcquire(name, connectionId)
-      : (await server.clusterLocks.take(name, connectionId, 0, new AbortController().signal)) === 1;
+    (await server.userLocks.take(name, connectionId, 0, new AbortController().signal)) === 1;
   const deadlineMs = env.clock.monotonicMs() + patience.timeoutMs;
   while (!(await tryLock())) {
     patience.checkInterrupted();
@@ -36,5 +34,5 @@ export async function lockGtid(session: GtidOwner, gtid: string): Promise<void> 
 }
 
 export async function unlockGtid({ server, identity }: GtidOwner, gtid: string): Promise<void> {
-  await (server.clusterLocks ?? server.userLocks).release(LOCK_NAME_PREFIX + gtid, identity.connectionId);
+  await server.userLocks.release(LOCK_NAME_PREFIX + gtid, identity.connectionId);
 }

@@ -103,7 +103,7 @@ export class HeldLocks implements ExplicitSessionLocks {
 
   /** Waits while another session's LOCK TABLES … WRITE blocks the query. Returns undefined if there is no wait. */
   waitUntilReadable(tableIds: readonly number[] | undefined): Promise<void> | undefined {
-    const { metadataLocks } = this.#session.planner.catalog;
+    const { metadataLocks } = this.#session.planner.catalog.locks;
     if (!metadataLocks.hasWriteLocks || tableIds === undefined) return undefined;
     if (metadataLocks.isReadable(tableIds, this.name)) return undefined;
     const blocked = tableIds.filter((id) => !metadataLocks.isReadable([id], this.name));
@@ -145,7 +145,7 @@ export class HeldLocks implements ExplicitSessionLocks {
     const wait = { ...patience, own: this.name, onQueued: () => patience.waitsFor(TABLE_LOCK_STAGE) };
     const request = lockRequestFor(resolve(planner.schema()), planner.schema());
     try {
-      const locked = planner.catalog.lockQueue.inTurn(request, wait, () =>
+      const locked = planner.catalog.locks.queue.inTurn(request, wait, () =>
         this.#lockResolvedTables(resolve, deadlineMs),
       );
       await usage.trackLockWait(explicitLockUses(request), locked);
@@ -183,7 +183,7 @@ export class HeldLocks implements ExplicitSessionLocks {
     try {
       const { planner, process } = this.#session;
       // The session is killed if its locks are lost without being released.
-      const lock = await planner.catalog.lockKeeper.take(wish, wait, () => process.kill('connection'));
+      const lock = await planner.catalog.locks.explicit.take(wish, wait, () => process.kill('connection'));
       if (this.#isClosed) {
         await lock.release();
         throw sqlErrors.queryInterrupted();

@@ -36,7 +36,7 @@ export function metadataLockReports(session: LockingSession): MetadataLockReport
 function tableLocks({ server, locks, process: { transaction, usage } }: LockingSession): SessionLockReport[] {
   const { catalog } = server.sharedPlanner;
   const schema = catalog.snapshot();
-  const held = transaction.open === undefined ? [] : catalog.metadataLocks.locksHeldBy(transaction.open);
+  const held = transaction.open === undefined ? [] : catalog.locks.metadataLocks.locksHeldBy(transaction.open);
   const shared = held.map(
     ({ id, mode }): TableLockUse => ({ tableId: id, type: mode === 'read' ? 'SHARED_READ' : 'SHARED_WRITE' }),
   );
@@ -63,8 +63,6 @@ function* serverLocks({ locks, process }: LockingSession): Generator<SessionLock
 
 function* userLocks({ server, process: { connectionId } }: LockingSession): Generator<SessionLockReport> {
   const lock = { objectType: 'USER LEVEL LOCK', type: 'EXCLUSIVE' } as const;
-  for (const name of server.userLocks.namesOf(connectionId))
-    yield { ...lock, name, status: server.clusterLocks?.isPending(name) === true ? 'PENDING' : 'GRANTED' };
-  const name = server.userLocks.awaitedBy(connectionId);
-  if (name !== undefined) yield { ...lock, name, status: 'PENDING' };
+  for (const { name, isGranted } of server.userLocks.locksOf(connectionId))
+    yield { ...lock, name, status: isGranted ? 'GRANTED' : 'PENDING' };
 }

@@ -194,7 +194,6 @@ export class PlanRunner {
   /** Returns whether the plan uses stored tables while privileges or read_only may have changed on another gateway. */
   #hasDoubtfulSettings({ isWrite, readTables }: ExecutablePlan): boolean {
     const { settings, sharedPlanner } = this.#session.server;
-    if (settings === undefined) return false;
     if (isWrite) return !settings.areCurrent();
     return (
       !settings.areCurrent(0) && readTables?.some((id) => sharedPlanner.schema().tableById(id) !== undefined) === true
@@ -205,7 +204,7 @@ export class PlanRunner {
     const { access, planner, server, transaction } = this.#session;
     const { version } = planner.schema();
     try {
-      await transaction.waitFor(server.settings?.confirm());
+      await transaction.waitFor(server.settings.confirm());
       if (planner.schema().version !== version) throw new SchemaChangedError();
       access.check(plan.needs);
     } catch (error) {
@@ -268,7 +267,7 @@ export class PlanRunner {
     const tables = new Map(ids.filter((id) => id < FIRST_TEMPORARY_ID).map((id) => [id, 'read'] as const));
     if (tables.size === 0) return undefined;
     return chain(this.#session.transaction.transactionForLocking(), (transaction) => {
-      const wait = lockTables(this.#session.planner.catalog.metadataLocks, tables, transaction, run);
+      const wait = lockTables(this.#session.planner.catalog.locks.metadataLocks, tables, transaction, run);
       return isPromise(wait) ? wait.then(() => this.#lockReadTables(plan, run)) : undefined;
     });
   }

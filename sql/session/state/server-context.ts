@@ -4,9 +4,8 @@ import type { Env, Logger, MemoryBudget } from '../../../base/index.ts';
 import type { TimeZone } from '../../../engine/index.ts';
 import type { Normalizer } from '../../../parser/index.ts';
 import type { ClusterView, Storage } from '../../../tikv-lite/index.ts';
-import type { ClusterUserLocks } from '../../coordination/locks/cluster-user-locks.ts';
 import type { UserLocks } from '../../coordination/locks/user-locks.ts';
-import type { LeasedSettings } from '../../coordination/settings/leased-settings.ts';
+import type { SettingsSync } from '../../coordination/settings/settings-sync.ts';
 import type { ServerFiles } from '../../execution/files/server-files.ts';
 import type { AccountStore } from '../../schema/privilege/account-store.ts';
 import type { AccountUsage } from '../../schema/privilege/account-usage.ts';
@@ -16,9 +15,9 @@ import type { BinaryLog } from '../../statement/binary-log.ts';
 import type { EventDecoder } from '../../statement/event-decoder.ts';
 import type { MemoryAccount } from '../../statement/memory-account.ts';
 import type { ClockHistory } from '../cluster/clock-history.ts';
-import type { ClusterGlobals } from '../cluster/cluster-globals.ts';
 import type { ClusterMembers } from '../cluster/cluster-members.ts';
 import type { GatewayGroup } from '../cluster/gateway-group.ts';
+import type { SharedGlobals } from '../cluster/shared-globals.ts';
 import type { AccountActivities } from '../monitoring/account-activity.ts';
 import type { DeadlockLog } from '../monitoring/locks/deadlock-log.ts';
 import type { ServerLogs } from '../monitoring/logs/server-logs.ts';
@@ -69,9 +68,8 @@ export interface ServerContext extends Required<ServerServices> {
   readonly sharedPlanner: StatementPlanner;
   readonly globals: GlobalVariables;
   readonly persisted: PersistedVariables;
-  /** Both are undefined on a single server. */
-  readonly settings: LeasedSettings | undefined;
-  readonly clusterGlobals: ClusterGlobals | undefined;
+  readonly settings: SettingsSync;
+  readonly sharedGlobals: SharedGlobals;
   readonly accounts: AccountStore;
   readonly processes: ProcessList;
   readonly status: ServerStatus;
@@ -82,18 +80,12 @@ export interface ServerContext extends Required<ServerServices> {
   readonly logs: ServerLogs;
   readonly activities: AccountActivities;
   readonly usage: AccountUsage;
-  /** The user-level locks of this server's connections. */
   readonly userLocks: UserLocks;
   readonly deadlocks: DeadlockLog;
   readonly branches: XaTransactions;
-  /** Implements GET_LOCK across gateways. */
-  readonly clusterLocks: ClusterUserLocks | undefined;
   /** The host:port on which clients connect. */
   readonly address: string;
-  /** Clients cannot choose their gateway, so the process list covers all gateways. */
-  readonly sharesPort: boolean;
-  /** The other gateways on the same storage; undefined when there are none. */
-  readonly gateways: GatewayGroup | undefined;
+  readonly gateways: GatewayGroup;
   readonly sharedPlans: PlanCache;
   readonly planCacheCounts: PlanCacheCounts;
   readonly bindings: BindingStore;

@@ -7,7 +7,6 @@ import type { FileContents, GtidSet, SessionFunctions, SourcePositionWait, Typed
 import { loadFile } from '../../execution/files/server-files.ts';
 import type { ConnectionIdentity } from '../../protocol/mysql/session-port.ts';
 import { INTERNAL_ACCOUNT } from '../../schema/privilege/account-access.ts';
-import { MAX_WAIT_MS } from '../../statement/limits.ts';
 import { statementDigestText } from '../monitoring/statement-digest.ts';
 import { BinlogLagError, GTID_SET_VARIABLES } from '../replication/binlog-variables.ts';
 import { waitForPosition } from '../replication/channels/wait-for-position.ts';
@@ -124,11 +123,9 @@ export class SessionFunctionsView implements SessionFunctions {
   }
 
   getLock(name: string, timeoutSeconds: number): number {
-    const { clusterLocks, userLocks } = this.#session.server;
+    const { userLocks } = this.#session.server;
     const { connectionId } = this.#session.identity;
-    if (clusterLocks === undefined) return this.#waits().getLock(userLocks, name, connectionId, timeoutSeconds);
-    const timeoutMs = timeoutSeconds < 0 ? MAX_WAIT_MS : Math.min(timeoutSeconds * 1000, MAX_WAIT_MS);
-    return Number(this.#waits().suspendUntil((signal) => clusterLocks.take(name, connectionId, timeoutMs, signal)));
+    return this.#waits().getLock(userLocks, name, connectionId, timeoutSeconds);
   }
 
   waitForGtids(gtids: GtidSet, timeoutSeconds: number): number {
@@ -151,23 +148,20 @@ export class SessionFunctionsView implements SessionFunctions {
   }
 
   releaseLock(name: string): number | null {
-    const { clusterLocks, userLocks } = this.#session.server;
+    const { userLocks } = this.#session.server;
     const { connectionId } = this.#session.identity;
-    if (clusterLocks === undefined) return this.#waits().runOnce(() => userLocks.release(name, connectionId));
-    return this.#waits().suspendUntil(() => clusterLocks.release(name, connectionId));
+    return this.#waits().suspendUntil(() => userLocks.release(name, connectionId));
   }
 
   releaseAllLocks(): number {
-    const { clusterLocks, userLocks } = this.#session.server;
+    const { userLocks } = this.#session.server;
     const { connectionId } = this.#session.identity;
-    if (clusterLocks === undefined) return Number(this.#waits().runOnce(() => userLocks.releaseAll(connectionId)));
-    return Number(this.#waits().suspendUntil(() => clusterLocks.releaseAll(connectionId)));
+    return this.#waits().suspendUntil(() => userLocks.releaseAll(connectionId));
   }
 
   lockHolder(name: string): number | null {
-    const { clusterLocks, userLocks } = this.#session.server;
-    return clusterLocks === undefined
-      ? userLocks.holder(name)
-      : this.#waits().suspendUntil(() => clusterLocks.holder(name));
+    const { userLocks } = this.#session.server;
+    const known = userLocks.knownHolder(name);
+    return known === undefined ? this.#waits().suspendUntil(() => userLocks.holder(name)) : known;
   }
 }

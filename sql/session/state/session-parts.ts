@@ -74,7 +74,7 @@ export function openTransactionControl(session: Session): TransactionControl {
   return new TransactionControl(server.storage, {
     tracer: env.tracer,
     timers: env.timers,
-    serverLocks: server.sharedPlanner.catalog.serverLocks,
+    serverLocks: server.sharedPlanner.catalog.locks.serverLocks,
     heldLocks: session.locks,
     autocommit: () => state.autocommit,
     defaults: () => ({
@@ -98,8 +98,9 @@ export function openTransactionControl(session: Session): TransactionControl {
     schema: () => session.planner.schema(),
     followSchema: (ts) => session.planner.reloadSchemaAt(ts),
     reads: () => state.reads,
-    joined: (transaction, joined) => server.sharedPlanner.catalog.metadataLocks.transferLocks(transaction, joined),
+    joined: (transaction, joined) =>
+      server.sharedPlanner.catalog.locks.metadataLocks.transferLocks(transaction, joined),
     claimGtid: (transaction) => session.gtidNext.claimIn(transaction, session),
-    ended: (transaction) => server.sharedPlanner.catalog.metadataLocks.release(transaction),
+    ended: (transaction) => server.sharedPlanner.catalog.locks.metadataLocks.release(transaction),
   });
 }

@@ -189,8 +189,7 @@ export class Session implements RunningSession {
 
   /** Releases user-level locks, table locks and server locks. */
   #releaseLocks(): ValueOrPromise<unknown> {
-    const { clusterLocks, userLocks } = this.server;
-    const released = (clusterLocks ?? userLocks).releaseAll(this.identity.connectionId);
+    const released = this.server.userLocks.releaseAll(this.identity.connectionId);
     return this.locks.isEmpty ? released : chain(released, () => this.locks.unlockAll());
   }
 }

@@ -6,8 +6,8 @@
  * waiting.
  */
 
-import { type Env, Task, type TaskOwner } from '../../../base/index.ts';
-import { StatementSuspended, sqlErrors } from '../../../engine/index.ts';
+import { chain, type Env, isPromise, Task, type TaskOwner, type ValueOrPromise } from '../../../base/index.ts';
+import { StatementSuspended } from '../../../engine/index.ts';
 import type { UserLocks } from '../../coordination/locks/user-locks.ts';
 import { statementDeadline } from '../../statement/frame.ts';
 import { MAX_WAIT_MS } from '../../statement/limits.ts';
@@ -82,23 +82,23 @@ export class StatementWaits {
     if (known !== undefined) return Number(known);
     if (this.wasWokenUp) return this.#recordResult(1);
     this.#isSleeping = true;
-    return this.#suspend(seconds * 1000, 1, () => () => undefined);
+    return this.#suspendForSleep(seconds * 1000);
   }
 
   getLock(locks: UserLocks, name: string, connectionId: number, timeoutSeconds: number): number {
-    const known = this.#recordedResult();
-    if (known !== undefined) return Number(known);
-    if (locks.tryAcquire(name, connectionId)) return this.#recordResult(1);
-    if (timeoutSeconds === 0) return this.#recordResult(0);
-    if (locks.wouldDeadlock(name, connectionId)) throw sqlErrors.userLockDeadlock();
-    const timeoutMs = timeoutSeconds < 0 ? MAX_WAIT_MS : timeoutSeconds * 1000;
-    return this.#suspend(timeoutMs, 0, (granted) => locks.wait(name, connectionId, () => granted(1)));
+    return this.suspendUntil((signal) => {
+      const wantedMs = timeoutSeconds < 0 ? MAX_WAIT_MS : Math.min(timeoutSeconds * 1000, MAX_WAIT_MS);
+      // With a timeout of 0, the call would not look for a deadlock.
+      const timeoutMs = Math.min(wantedMs, Math.max(1, this.#msUntilDeadline()));
+      return chain(locks.take(name, connectionId, timeoutMs, signal), (result) => {
+        if (result === 0 && timeoutMs < wantedMs && !signal.aborted) this.isOverdue = true;
+        return result;
+      });
+    });
   }
 
-  /** Returns the result of `act`, which runs only once, however often the statement restarts. */
-  runOnce(act: () => number | null): number | null {
-    const known = this.#recordedResult();
-    return known === undefined ? this.#recordResult(act()) : (known as number | null);
+  #msUntilDeadline(): number {
+    return this.#deadlineMs === 0 ? MAX_WAIT_MS : Math.max(0, this.#deadlineMs - this.#env.clock.monotonicMs());
   }
 
   /** Calls `action` `times` times. If that takes long, most calls are made while the statement is suspended. */
@@ -140,14 +140,17 @@ export class StatementWaits {
   }
 
   /**
-   * Suspends the statement until `request` resolves, and returns its result after the restart. KILL aborts the signal.
+   * Returns the result of `request`, which runs only once, however often the statement restarts. If the result is a
+   * promise, the statement is suspended until it resolves. KILL aborts the signal.
    */
-  suspendUntil<Value extends WaitResult>(request: (signal: AbortSignal) => Promise<Value>): Value {
+  suspendUntil<Value extends WaitResult>(request: (signal: AbortSignal) => ValueOrPromise<Value>): Value {
     const known = this.#recordedResult();
     if (known !== undefined) return known as Value;
     const controller = new AbortController();
+    const result = request(controller.signal);
+    if (!isPromise(result)) return this.#recordResult(result);
     this.#wake = () => controller.abort();
-    const ready = request(controller.signal).then(
+    const ready = result.then(
       (answer) => {
         this.#wake = undefined;
         this.#recordedResults.push(answer);
@@ -160,19 +163,15 @@ export class StatementWaits {
     throw new StatementSuspended(ready);
   }
 
-  #recordResult<Value extends number | null>(value: Value): Value {
+  #recordResult<Value extends WaitResult>(value: Value): Value {
     this.#recordedResults.push(value);
     this.#nextResultIndex++;
     return value;
   }
 
-  /**
-   * Suspends the statement. The result is 0 after `wantedMs`, `interrupted` after KILL or the deadline, or the value
-   * passed to `granted`. `start` returns a function that cancels the wait.
-   */
-  #suspend(wantedMs: number, interrupted: number, start: (granted: (value: number) => void) => () => void): never {
-    const leftMs = this.#deadlineMs === 0 ? MAX_WAIT_MS : Math.max(0, this.#deadlineMs - this.#env.clock.monotonicMs());
-    const timeoutMs = Math.min(wantedMs, leftMs, MAX_WAIT_MS);
+  /** Suspends the statement. The result is 0 after `wantedMs`, and 1 after KILL or the deadline. */
+  #suspendForSleep(wantedMs: number): never {
+    const leftMs = this.#msUntilDeadline();
     const isShortened = wantedMs > leftMs;
     const ready = new Promise<void>((resolve) => {
       const finish = (value: number): void => {
@@ -182,16 +181,11 @@ export class StatementWaits {
         this.#recordedResults.push(value);
         resolve();
       };
-      const giveUp = start((value) => finish(value));
-      const timer = this.#env.timers.after(timeoutMs, () => {
-        giveUp();
+      const timer = this.#env.timers.after(Math.min(wantedMs, leftMs, MAX_WAIT_MS), () => {
         if (isShortened) this.isOverdue = true;
-        finish(isShortened ? interrupted : 0);
+        finish(isShortened ? 1 : 0);
       });
-      this.#wake = () => {
-        giveUp();
-        finish(interrupted);
-      };
+      this.#wake = () => finish(1);
     });
     throw new StatementSuspended(ready);
   }

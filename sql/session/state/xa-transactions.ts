@@ -33,10 +33,10 @@ import {
   type Transaction,
   type TransactionOptions,
 } from '../../../tikv-lite/index.ts';
+import type { Coordination } from '../../coordination/coordination.ts';
 import type { HeldTableLock } from '../../coordination/locks/metadata-locks.ts';
 import type { ServerLocks } from '../../coordination/locks/server-locks.ts';
 import { decodeGateway, gatewayKey } from '../../coordination/membership/gateway-records.ts';
-import type { SchemaSync } from '../../coordination/schema-sync.ts';
 import { commitMetadata } from '../../metadata/metadata-transaction.ts';
 import { capabilitiesOf } from '../../metadata/storage-capabilities.ts';
 import { binlogMetadataKey, encodeBinlogMetadata, type XaMetadataRecord } from '../../schema/catalog/binlog-records.ts';
@@ -78,11 +78,10 @@ export interface XaDecision {
   readonly limits?: Pick<TransactionOptions, 'maxMemoryBytes' | 'spill'> | undefined;
 }
 
-export interface XaTransactionsOptions {
+export interface XaTransactionsOptions extends Pick<Coordination, 'registration'> {
   readonly env: Env;
   /** Its transactions commit within the gateway's lease only. */
   readonly storage: Storage;
-  readonly gateways: Pick<SchemaSync, 'gatewayId' | 'registeredTs'> | undefined;
   readonly serverLocks: ServerLocks;
   readonly address: string;
   readonly logger: Logger | undefined;
@@ -109,7 +108,7 @@ export class XaTransactions {
   constructor(options: XaTransactionsOptions) {
     this.#options = options;
     const round = (): Promise<void> | undefined =>
-      options.gateways === undefined && this.#emptyAtChangeCount === this.#changeCount
+      options.registration === undefined && this.#emptyAtChangeCount === this.#changeCount
         ? undefined
         : this.#recoveryRound();
     const failed = (error: unknown): void => {
@@ -171,7 +170,7 @@ export class XaTransactions {
       let isFree = false;
       await this.#updateRecord(xid, (found, transaction) => {
         isFree = found === undefined;
-        return found ?? (this.#options.gateways && this.#newRecord(branch, transaction));
+        return found ?? (this.#options.registration && this.#newRecord(branch, transaction));
       });
       if (isFree) return;
       if ((await this.#readRecordAfterRecovery(xid)) !== undefined) throw sqlErrors.xaerDupid();
@@ -180,13 +179,13 @@ export class XaTransactions {
 
   /** Releases the XID of a transaction that ends without being prepared durably. If that fails, recovery does it. */
   async releaseXid(branch: XaBranch): Promise<void> {
-    if (!this.#remove(branch) || this.#options.gateways === undefined) return;
+    if (!this.#remove(branch) || this.#options.registration === undefined) return;
     await this.#updateRecord(branch.xid, (found) => (found?.id === branch.id ? undefined : found)).catch(reportIfBug);
   }
 
   #newRecord({ id, xid }: XaBranch, { startTs }: Transaction): XaRecord {
-    const { address, gateways } = this.#options;
-    const gateway = gateways && { id: gateways.gatewayId, registeredTs: `${gateways.registeredTs}` };
+    const { address, registration } = this.#options;
+    const gateway = registration && { id: registration.gatewayId, registeredTs: `${registration.registeredTs}` };
     return { id, xid, state: 'active', since: `${startTs}`, address, gateway, tables: [] };
   }
 
@@ -229,11 +228,11 @@ export class XaTransactions {
     branch: XaBranch,
     change: Pick<XaRecord, 'state'> & Partial<XaRecord>,
   ): Promise<Ts | undefined> {
-    const { gateways } = this.#options;
+    const { registration } = this.#options;
     return this.#updateRecord(branch.xid, (found, transaction) => {
-      const record = found ?? (gateways === undefined ? this.#newRecord(branch, transaction) : undefined);
+      const record = found ?? (registration === undefined ? this.#newRecord(branch, transaction) : undefined);
       // Under a later registration, DDL may have changed the tables without waiting for the transaction.
-      const isOwn = record?.id === branch.id && record.gateway?.registeredTs === gateways?.registeredTs.toString();
+      const isOwn = record?.id === branch.id && record.gateway?.registeredTs === registration?.registeredTs.toString();
       if (!isOwn || !isUnprepared(record)) throw sqlErrors.xaRbrollback();
       return { ...record, ...change, since: `${transaction.startTs}` };
     });
@@ -329,9 +328,9 @@ export class XaTransactions {
 
   /** Returns whether the server on which the transaction started may still prepare it. */
   async #isRunning(record: XaRecord, reader: Reader): Promise<boolean> {
-    const { gateways } = this.#options;
+    const { registration } = this.#options;
     const { gateway } = record;
-    if (gateway === undefined || gateways === undefined || gateway.id === gateways.gatewayId)
+    if (gateway === undefined || registration === undefined || gateway.id === registration.gatewayId)
       return this.#branchOf(record) !== undefined;
     const stored = await reader.get(gatewayKey(gateway.id));
     return stored !== undefined && `${decodeGateway(stored).registeredTs}` === gateway.registeredTs;

@@ -57,6 +57,16 @@ test('GET_LOCK waits for a lock on another gateway until it is released or the t
     assert.equal(await value(left, "GET_LOCK('job', 0)"), '1', 'the end of a session frees its locks');
   }));
 
+test('max_execution_time ends the wait for a lock, whichever gateway holds it', () =>
+  withGateways(async ({ world, a, b }) => {
+    assert.equal(await value(a.session(), "GET_LOCK('job', 0)"), '1');
+    for (const session of [a.session(), b.session()]) {
+      const startedMs = world.queue.nowMs;
+      assert.deepEqual(await session.query("SELECT /*+ MAX_EXECUTION_TIME(500) */ GET_LOCK('job', 60)"), [['0']]);
+      assert.ok(world.queue.nowMs - startedMs < 1000);
+    }
+  }));
+
 test('sessions that compete for one user lock get it one at a time', () =>
   withGateways(async ({ world, a, b }) => {
     let holders = 0;

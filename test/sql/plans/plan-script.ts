@@ -70,7 +70,7 @@ async function planLines(
   rows: ReadonlyMap<string, number>,
   query: string,
 ): Promise<readonly string[]> {
-  const catalog = await Catalog.open(storage, { clock: realEnv.clock, timers: realEnv.timers, sync: undefined });
+  const catalog = await Catalog.open(storage, { clock: realEnv.clock, timers: realEnv.timers });
   const statement = parse(query);
   if (statement.kind !== 'query') throw new Error(`no query: ${query}`);
   const lines: string[] = [];

@@ -159,7 +159,7 @@ export class ObjectRestore {
     ids: readonly number[],
   ): Promise<void> {
     const { catalog, statement } = this.#context;
-    const { warnings } = await catalog.serverLocks.runDdl(serverLockWaitOf(statement), () =>
+    const { warnings } = await catalog.locks.serverLocks.runDdl(serverLockWaitOf(statement), () =>
       changeSchema(this.#context, async (schema) => {
         const registered = await schema.transaction.batchGet(ids.map(unfinishedCopyKey));
         if (registered.size < ids.length)

@@ -92,7 +92,7 @@ async function runAccountStatement(
   reportIgnoredAccountClauses(session, statement);
   const group = 'options' in statement ? statement.options.resourceGroup : undefined;
   if (group !== undefined) requireGroup(session, group);
-  const { serverLocks } = session.planner.catalog;
+  const { serverLocks } = session.planner.catalog.locks;
   const { complete, made } = withRandomPasswords(session, statement);
   const changes = await serverLocks.runDdl(session.locks.patience, () => changeAccounts(session, complete, source));
   const reported = made.filter(({ account }) => changes.has(keyOfAccount(session, account)));

@@ -54,7 +54,7 @@ const COLUMNS = {
 export async function showReplicas(session: Session, kind: 'replicas' | 'slave hosts'): Promise<CommandResult> {
   if (kind === 'slave hosts') addWarning(session, sqlErrors.warnDeprecatedSyntax('SHOW SLAVE HOSTS', 'SHOW REPLICAS'));
   const sourceId = session.server.globals.number('server_id');
-  const replicas = (await session.server.gateways?.replicas()) ?? session.server.replicas.registered();
+  const replicas = await session.server.gateways.replicas();
   const rows = replicas.map(({ serverId, host, port, uuid }) => [serverId, host, port, sourceId, uuid]);
   return { columns: COLUMNS[kind], rows };
 }

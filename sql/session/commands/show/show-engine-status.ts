@@ -19,10 +19,8 @@ const COLUMNS = [textColumn('Type', 10), textColumn('Name', 512), resultColumn('
 
 export async function showEngineStatus(session: Session): Promise<CommandResult> {
   const { server } = session;
-  const [open, others] = await Promise.all([clusterTransactions(server, false), server.gateways?.deadlocks()]);
-  const deadlock = [server.deadlocks.latest, ...(others ?? [])].reduce((a, b) =>
-    (a?.atMs ?? 0) < (b?.atMs ?? 0) ? b : a,
-  );
+  const [open, others] = await Promise.all([clusterTransactions(server, false), server.gateways.otherDeadlocks()]);
+  const deadlock = [server.deadlocks.latest, ...others].reduce((a, b) => ((a?.atMs ?? 0) < (b?.atMs ?? 0) ? b : a));
   const tables = tablesById(server.sharedPlanner.catalog.snapshot());
   const nowMs = server.env.clock.nowMicros() / 1000;
   const lines = [

@@ -2,6 +2,7 @@
 
 import {
   type Env,
+  isPromise,
   type Key,
   type Logger,
   recoverWith,
@@ -30,7 +31,7 @@ export interface DeadlockLogOptions {
   readonly globals: GlobalVariables;
   readonly logger: Logger | undefined;
   /** Describes transactions of other gateways. */
-  elsewhere(ids: readonly string[]): Promise<readonly TransactionReport[]> | undefined;
+  elsewhere(ids: readonly string[]): ValueOrPromise<readonly TransactionReport[]>;
 }
 
 /**
@@ -58,8 +59,8 @@ export class DeadlockLog {
     const cycle = [...new Set([...waitChain.filter((id) => id !== victim), victim])].map(String);
     const reports = transactionReports(processes.all(), env.clock, { lockBytes: MAX_REPORTED_LOCK_BYTES, ids: cycle });
     const deadlock = { atMs: env.clock.nowMicros() / 1000, cycle, victim: String(victim), key, reports };
-    const others = reports.length < cycle.length && this.#mayRequestDeadlockDetails() ? elsewhere(cycle) : undefined;
-    if (others === undefined) return this.#recordDeadlock(deadlock);
+    const others = reports.length < cycle.length && this.#mayRequestDeadlockDetails() ? elsewhere(cycle) : [];
+    if (!isPromise(others)) return this.#recordDeadlock({ ...deadlock, reports: [...reports, ...others] });
     const answered = withTimeout(env.timers, DEADLOCK_RPC_TIMEOUT_MS, others.catch(recoverWith(() => [])));
     return answered.then((more) => this.#recordDeadlock({ ...deadlock, reports: [...reports, ...(more ?? [])] }));
   }

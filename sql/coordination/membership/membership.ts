@@ -1,0 +1,125 @@
+/**
+ * The members of a cluster: the gateways and columnar nodes that have a record in the KV store. A member that needs
+ * something of the others waits until their records acknowledge it. One that does not respond is waited for until its
+ * lease (`gateway-lease.ts`) expires, and is then evicted.
+ */
+
+import { type Env, pause, randomHex, reportIfBug, type Ts, type ValueOrPromise } from '../../../base/index.ts';
+import { sqlErrors } from '../../../engine/index.ts';
+import { type Storage, TransactionError } from '../../../tikv-lite/index.ts';
+import { inTransaction } from '../../metadata/metadata-transaction.ts';
+import { ClusterGatewayFeatures } from './gateway-features.ts';
+import {
+  ddlLockKey,
+  decodeGateway,
+  type GatewayRecord,
+  gatewayKey,
+  readSchemaRecords,
+  type SchemaRecords,
+} from './gateway-records.ts';
+import { deleteGatewayRpcs } from './gateway-rpc.ts';
+
+/** How often a waiting gateway polls for acknowledgements. */
+export const ACKNOWLEDGEMENT_POLL_MS = 10;
+/** How long a schema change keeps waiting while the gateway records cannot be read. */
+const MAX_OUTAGE_WAIT_MS = 60_000;
+
+export class Membership {
+  readonly gatewayId: string;
+  readonly features = new ClusterGatewayFeatures(() => this.gateways());
+  readonly #env: Env;
+  readonly #storage: Storage;
+  #isClosed = false;
+
+  constructor(env: Env, storage: Storage) {
+    this.#env = env;
+    this.#storage = storage;
+    this.gatewayId = randomHex(env.random, 8);
+  }
+
+  /** True from the moment at which this gateway begins to leave. */
+  get isClosed(): boolean {
+    return this.#isClosed;
+  }
+
+  /** Returns the registered gateways, including this one. */
+  async gateways(): Promise<readonly GatewayRecord[]> {
+    const { records } = await this.readLatestRecords();
+    return [...records.gateways.values()];
+  }
+
+  /** Reads all records, and updates the active features from them. */
+  async readLatestRecords(): Promise<{ readonly ts: Ts; readonly records: SchemaRecords }> {
+    const ts = await this.#storage.currentTs();
+    const reader = this.#storage.snapshot(ts);
+    const records = await readSchemaRecords(reader);
+    await this.features.refresh(reader, records.gateways.values());
+    return { ts, records };
+  }
+
+  /**
+   * Waits until all other gateways are ready. Polls can fail during region or PD leader changes. The schema change may
+   * have committed already and must not be reported as failed, so only a long outage ends the wait.
+   */
+  async waitForOtherGateways(
+    isReady: (gateway: GatewayRecord, records: SchemaRecords) => boolean,
+    deadlineMs: number,
+    keepWaiting?: () => ValueOrPromise<void>,
+  ): Promise<void> {
+    const { clock, timers } = this.#env;
+    let seenMs = clock.monotonicMs();
+    for (;;) {
+      await keepWaiting?.();
+      try {
+        if (await this.#areOthersReady(isReady)) return;
+        seenMs = clock.monotonicMs();
+      } catch (error) {
+        const isTransient = error instanceof TransactionError && !this.#isClosed;
+        if (!isTransient || clock.monotonicMs() - seenMs > MAX_OUTAGE_WAIT_MS) throw error;
+      }
+      if (clock.monotonicMs() >= deadlineMs) throw sqlErrors.lockWaitTimeout();
+      await pause(timers, ACKNOWLEDGEMENT_POLL_MS);
+    }
+  }
+
+  /** Evicts gateways with expired leases before it reports that the rest are ready. */
+  async #areOthersReady(isReady: (gateway: GatewayRecord, records: SchemaRecords) => boolean): Promise<boolean> {
+    for (;;) {
+      const { ts, records } = await this.readLatestRecords();
+      await this.evictExpired(ts, records);
+      const others = [...records.gateways.values()].filter(({ gatewayId }) => gatewayId !== this.gatewayId);
+      if (!others.every((gateway) => gateway.leaseUntil < ts || isReady(gateway, records))) return false;
+      if (others.every((gateway) => gateway.leaseUntil >= ts)) return true;
+    }
+  }
+
+  /** Evicts the other gateways whose leases have expired at `ts`, and deletes the claims of those that are gone. */
+  async evictExpired(ts: Ts, { gateways, claims }: SchemaRecords): Promise<void> {
+    const gone = new Set<string>();
+    for (const { gatewayId } of claims) if (!gateways.has(gatewayId)) gone.add(gatewayId);
+    for (const { gatewayId, leaseUntil } of gateways.values()) if (leaseUntil < ts) gone.add(gatewayId);
+    gone.delete(this.gatewayId);
+    for (const gatewayId of gone) await this.#removeGateway(gatewayId, { onlyExpired: true });
+  }
+
+  async #removeGateway(gatewayId: string, { onlyExpired }: { readonly onlyExpired: boolean }): Promise<void> {
+    await inTransaction(this.#storage, async (transaction) => {
+      const key = gatewayKey(gatewayId);
+      const stored = await transaction.get(key);
+      if (onlyExpired && stored !== undefined && decodeGateway(stored).leaseUntil >= transaction.startTs) return;
+      transaction.delete(key);
+      const { claims, questions } = await readSchemaRecords(transaction);
+      for (const claim of claims) if (claim.gatewayId === gatewayId) transaction.delete(ddlLockKey(claim.tableId));
+      await deleteGatewayRpcs(transaction, gatewayId, questions);
+    });
+    this.#storage.notices?.publish('gateways');
+  }
+
+  /** Deletes this gateway's record, after `finishWork`, which must end all that could write the record again. */
+  async leave(finishWork: () => Promise<void>): Promise<void> {
+    this.#isClosed = true;
+    await finishWork();
+    // If this fails, other gateways wait until the lease expires.
+    await this.#removeGateway(this.gatewayId, { onlyExpired: false }).catch(reportIfBug);
+  }
+}

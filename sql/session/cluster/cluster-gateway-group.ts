@@ -1,0 +1,244 @@
+/**
+ * The group of a cluster's gateways, which ask each other through `GatewayRpc`. Connection ids use TiDB's 32-bit layout:
+ * 11 bits of server id, 20 bits of local id, and a zero bit.
+ */
+
+import type { ValueOrPromise } from '../../../base/index.ts';
+import { sqlErrors } from '../../../engine/index.ts';
+import type { ClusterCoordination } from '../../coordination/cluster-coordination.ts';
+import { MAX_SLOW_QUERIES_PER_RPC } from '../monitoring/limits.ts';
+import type { Deadlock } from '../monitoring/locks/deadlock-log.ts';
+import {
+  type ReportOptions,
+  type TransactionReport,
+  transactionReports,
+} from '../monitoring/locks/transaction-reports.ts';
+import type { SlowStatement } from '../monitoring/logs/slow-log.ts';
+import type { MetadataLockReport } from '../monitoring/process-list.ts';
+import type { RegisteredReplica, ReplicaIdentity } from '../replication/replica-list.ts';
+import type { DetailRequest, MemberReport } from './cluster-members.ts';
+import {
+  type GatewayGroup,
+  type HttpPeer,
+  type HttpPeers,
+  type LocalGatewayServices,
+  type OnInstance,
+  type ProcessEntry,
+  processEntries,
+  processEntry,
+} from './gateway-group.ts';
+
+const SERVER_ID_MULTIPLIER = 2 ** 21;
+const MAX_LOCAL_CONNECTION_ID = 2 ** 20 - 1;
+/** The timeout for a response from another gateway. */
+const RPC_TIMEOUT_MS = 3000;
+const MAX_LISTED_PROCESSES = 4096;
+const MAX_LISTED_METADATA_LOCKS = 8192;
+const MAX_PROCESSLIST_SQL_LENGTH = 1024;
+
+type GatewayRequest =
+  | { readonly kind: 'kill'; readonly connectionId: number; readonly target: 'connection' | 'query' }
+  | { readonly kind: 'processes' }
+  | { readonly kind: 'http-peer' }
+  | { readonly kind: 'transactions'; readonly options: ReportOptions }
+  | { readonly kind: 'deadlock' }
+  | { readonly kind: 'metadata-locks' }
+  | { readonly kind: 'replicas' }
+  | { readonly kind: 'reports'; readonly request?: DetailRequest | undefined }
+  | { readonly kind: 'slow-statements' }
+  | { readonly kind: 'reset-usage'; readonly counters: 'all' | 'hourly' }
+  /** Announces that a replica has reconnected to another gateway. */
+  | { readonly kind: 'replica-moved'; readonly replica: ReplicaIdentity; readonly startedTs?: string | undefined };
+
+export class ClusterGatewayGroup implements GatewayGroup, HttpPeers {
+  readonly httpPeers = this;
+  ownHttpPeer: (() => Promise<HttpPeer>) | undefined;
+  readonly #cluster: ClusterCoordination;
+  readonly #sharesPort: boolean;
+  readonly #local: LocalGatewayServices;
+  #lastLocalConnectionId = 0;
+
+  /** With `sharesPort`, clients cannot choose their gateway. */
+  constructor(
+    cluster: ClusterCoordination,
+    local: LocalGatewayServices,
+    { sharesPort }: { readonly sharesPort: boolean },
+  ) {
+    this.#cluster = cluster;
+    this.#sharesPort = sharesPort;
+    this.#local = local;
+    cluster.rpc.setDefaultHandler((body) => this.#handleRequest(body as GatewayRequest));
+  }
+
+  get gatewayId(): string {
+    return this.#cluster.membership.gatewayId;
+  }
+
+  /** Returns a gateway's client address, or undefined if it is no longer registered. */
+  async #addressOf(gatewayId: string): Promise<string | undefined> {
+    return (await this.#cluster.membership.gateways()).find((gateway) => gateway.gatewayId === gatewayId)?.address;
+  }
+
+  async locateOwner(owner = this.gatewayId): Promise<{ readonly ownId: string; readonly ownerAddress: string }> {
+    const ownId = this.gatewayId;
+    return { ownId, ownerAddress: owner === ownId ? this.#local.address : ((await this.#addressOf(owner)) ?? '') };
+  }
+
+  async httpPeerOf(gatewayId: string): Promise<HttpPeer | undefined> {
+    const address = await this.#addressOf(gatewayId);
+    if (address === undefined) return undefined;
+    const question: GatewayRequest = { kind: 'http-peer' };
+    const peer = await this.#cluster.rpc.sendRequest(gatewayId, question, RPC_TIMEOUT_MS);
+    if (peer === undefined) throw sqlErrors.unknownError(`gateway ${address} did not respond`);
+    // An earlier version responds with false.
+    return (peer as HttpPeer | null | false) || undefined;
+  }
+
+  readonly newConnectionId = (): number => {
+    for (let tries = 0; tries <= MAX_LOCAL_CONNECTION_ID; tries++) {
+      this.#lastLocalConnectionId = (this.#lastLocalConnectionId % MAX_LOCAL_CONNECTION_ID) + 1;
+      const id = this.#cluster.lease.serverId * SERVER_ID_MULTIPLIER + this.#lastLocalConnectionId * 2;
+      if (this.#local.processes.find(id) === undefined) return id;
+    }
+    throw sqlErrors.conCountError();
+  };
+
+  async kill(connectionId: number, target: 'connection' | 'query'): Promise<void> {
+    const serverId = Math.floor(connectionId / SERVER_ID_MULTIPLIER);
+    const gateway = (await this.#cluster.membership.gateways()).find((other) => other.serverId === serverId);
+    if (gateway === undefined || gateway.gatewayId === this.#cluster.membership.gatewayId)
+      throw sqlErrors.noSuchThread(connectionId);
+    const question: GatewayRequest = { kind: 'kill', connectionId, target };
+    const isKilled = await this.#cluster.rpc.sendRequest(gateway.gatewayId, question, RPC_TIMEOUT_MS);
+    if (isKilled === undefined) throw sqlErrors.unknownError(`gateway ${gateway.address} did not respond`);
+    if (isKilled !== true) throw sqlErrors.noSuchThread(connectionId);
+  }
+
+  async processes(): Promise<readonly OnInstance<ProcessEntry>[]> {
+    const lists = await this.#broadcast<readonly ProcessEntry[]>({ kind: 'processes' });
+    return lists
+      .flatMap(([address, list]) => list.map((entry) => ({ ...entry, instance: address })))
+      .sort((left, right) => left.id - right.id);
+  }
+
+  processesOnPort(): ValueOrPromise<readonly ProcessEntry[]> {
+    return this.#sharesPort ? this.processes() : processEntries(this.#local.processes);
+  }
+
+  async otherProcesses(): Promise<readonly ProcessEntry[]> {
+    return (await this.#broadcast<readonly ProcessEntry[]>({ kind: 'processes' }, false)).flatMap(([, list]) => list);
+  }
+
+  async otherTransactions(options: ReportOptions): Promise<readonly TransactionReport[]> {
+    const lists = await this.#broadcast<readonly TransactionReport[]>({ kind: 'transactions', options }, false);
+    return lists.flatMap(([, list]) => list);
+  }
+
+  async otherMetadataLocks(): Promise<readonly MetadataLockReport[]> {
+    if (!this.#cluster.membership.features.has('metadata-lock-reports')) return [];
+    const lists = await this.#broadcast<readonly MetadataLockReport[]>({ kind: 'metadata-locks' }, false);
+    return lists.flatMap(([, list]) => list);
+  }
+
+  async otherDeadlocks(): Promise<readonly Deadlock[]> {
+    return (await this.#broadcast<readonly Deadlock[]>({ kind: 'deadlock' }, false)).flatMap(([, list]) => list);
+  }
+
+  async replicas(): Promise<readonly RegisteredReplica[]> {
+    return (await this.#broadcast<readonly RegisteredReplica[]>({ kind: 'replicas' })).flatMap(([, list]) => list);
+  }
+
+  async reports(request?: DetailRequest): Promise<readonly MemberReport[]> {
+    const lists = await this.#broadcast<readonly MemberReport[]>({ kind: 'reports', request });
+    return lists.map(([instance, [report]]) => {
+      const unknown = { statusAddress: '', version: '', startedAtMs: 0, config: {}, load: [] };
+      return { ...unknown, ...report, isDown: report === undefined, type: 'tidb', instance };
+    });
+  }
+
+  async slowStatements(): Promise<readonly OnInstance<SlowStatement>[]> {
+    const lists = await this.#broadcast<readonly SlowStatement[]>({ kind: 'slow-statements' });
+    return lists.flatMap(([instance, list]) => list.map((entry) => ({ ...entry, instance })));
+  }
+
+  replicaStartTs(): ValueOrPromise<bigint> {
+    return this.#cluster.storage.currentTs();
+  }
+
+  async announceReplica({ uuid, serverId }: ReplicaIdentity, startedTs: bigint | undefined): Promise<void> {
+    await this.#broadcast(
+      { kind: 'replica-moved', replica: { uuid, serverId }, startedTs: startedTs?.toString() },
+      false,
+    );
+  }
+
+  async resetUsage(counters: 'all' | 'hourly'): Promise<void> {
+    await this.#broadcast({ kind: 'reset-usage', counters }, false);
+  }
+
+  /**
+   * Sends a request to all gateways and returns their lists by address. Earlier versions that do not know the request
+   * give an empty list.
+   */
+  async #broadcast<List extends readonly unknown[]>(
+    question: GatewayRequest,
+    isForAll = true,
+  ): Promise<(readonly [address: string, list: List])[]> {
+    const isOwn = ({ gatewayId }: { readonly gatewayId: string }): boolean =>
+      gatewayId === this.#cluster.membership.gatewayId;
+    const gateways = (await this.#cluster.membership.gateways()).filter(
+      (gateway) => gateway.hasClients !== false && (isForAll || !isOwn(gateway)),
+    );
+    return Promise.all(
+      gateways.map(async (gateway) => {
+        const { gatewayId, address } = gateway;
+        const list = isOwn(gateway)
+          ? await this.#handleRequest(question)
+          : await this.#cluster.rpc.sendRequest(gatewayId, question, RPC_TIMEOUT_MS);
+        return [address, (Array.isArray(list) ? list : []) as unknown as List] as const;
+      }),
+    );
+  }
+
+  #listLocalProcesses(): readonly ProcessEntry[] {
+    const all = this.#local.processes.all().slice(0, MAX_LISTED_PROCESSES);
+    return all.map((process) => {
+      const entry = processEntry(this.#local.processes, process);
+      return { ...entry, info: entry.info?.slice(0, MAX_PROCESSLIST_SQL_LENGTH) ?? null };
+    });
+  }
+
+  async #slowStatements(): Promise<readonly SlowStatement[]> {
+    const newest = (await this.#local.logs.slow.statements()).slice(-MAX_SLOW_QUERIES_PER_RPC);
+    return newest.map((entry) => ({ ...entry, text: entry.text.slice(0, MAX_PROCESSLIST_SQL_LENGTH) }));
+  }
+
+  #handleRequest(question: GatewayRequest): unknown {
+    const { processes, replicas, members, deadlocks, clock } = this.#local;
+    if (question.kind === 'processes') return this.#listLocalProcesses();
+    if (question.kind === 'http-peer') return this.ownHttpPeer?.();
+    if (question.kind === 'transactions')
+      return transactionReports(processes.all(), clock, question.options).slice(0, MAX_LISTED_PROCESSES);
+    if (question.kind === 'metadata-locks')
+      return processes
+        .all()
+        .flatMap((process) => process.metadataLocks())
+        .slice(0, MAX_LISTED_METADATA_LOCKS);
+    if (question.kind === 'deadlock') return deadlocks.latest === undefined ? [] : [deadlocks.latest];
+    if (question.kind === 'replicas') return replicas.registered();
+    if (question.kind === 'reports') return members === undefined ? [] : Promise.all([members.own(question.request)]);
+    if (question.kind === 'slow-statements') return this.#slowStatements();
+    if (question.kind === 'reset-usage') {
+      if (question.counters === 'all') this.#local.usage.resetCounters();
+      else this.#local.usage.resetHourlyUsage();
+      return true;
+    }
+    if (question.kind === 'replica-moved') {
+      replicas.stopDumpsOf(question.replica, question.startedTs === undefined ? undefined : BigInt(question.startedTs));
+      return true;
+    }
+    const process = processes.find(question.connectionId);
+    process?.kill(question.target);
+    return process !== undefined;
+  }
+}

@@ -1,0 +1,28 @@
+/** The group of a single server, which has no other members. */
+
+import { sqlErrors } from '../../../engine/index.ts';
+import { type GatewayGroup, type LocalGatewayServices, processEntries } from './gateway-group.ts';
+
+export function localGatewayGroup({ address, processes, replicas, members, logs }: LocalGatewayServices): GatewayGroup {
+  return {
+    newConnectionId: undefined,
+    httpPeers: undefined,
+    // Every owner of a job is this server, or an earlier run of it.
+    locateOwner: (owner) => ({ ownId: owner ?? address, ownerAddress: address }),
+    kill: (connectionId) => {
+      throw sqlErrors.noSuchThread(connectionId);
+    },
+    processes: () => processEntries(processes).map((entry) => ({ ...entry, instance: address })),
+    processesOnPort: () => processEntries(processes),
+    otherProcesses: () => [],
+    otherTransactions: () => [],
+    otherMetadataLocks: () => [],
+    otherDeadlocks: () => [],
+    replicas: () => replicas.registered(),
+    reports: async (request) => (members === undefined ? [] : [{ ...(await members.own(request)), instance: address }]),
+    slowStatements: async () => (await logs.slow.statements()).map((entry) => ({ instance: address, ...entry })),
+    replicaStartTs: () => undefined,
+    announceReplica: async () => undefined,
+    resetUsage: () => undefined,
+  };
+}
