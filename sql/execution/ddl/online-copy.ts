@@ -6,7 +6,6 @@ import { largerId } from '../../coordination/ids/id-series.ts';
 import { hasCollationKeys, hasExtendedSchema, hasPaddedBounds } from '../../schema/catalog/backed-up-schema.ts';
 import type { Catalog, SchemaEdit } from '../../schema/catalog/catalog.ts';
 import type { JobWork } from '../../schema/catalog/ddl-job.ts';
-import { JobOwnershipLostError } from '../../schema/catalog/job-recorder.ts';
 import { withNewPhysicalIds } from '../../schema/partition/new-ranges.ts';
 import type { DdlContext, TableChange } from './ddl-context.ts';
 import { checkCopiedRows } from './existing-rows.ts';
@@ -108,8 +107,6 @@ export async function prepareOnlineCopy(context: DdlContext, plan: CopyPlan): Pr
         await plan.beforeSwap?.(after);
         await change(async (schema) => {
           await replace(schema, noted, after);
-          if (schema.snapshot.tableById(before.id) === undefined)
-            throw new JobOwnershipLostError('another server has finished the job, and has replaced the table');
           if (hasNewId) await carryOverIdCounters(catalog, schema, { before, after }, copier?.lastRowId ?? 0n);
           const kept = new Set(keyRangeTableIds(after));
           for (const id of [...keyRangeTableIds(before), notesId, handlesId])

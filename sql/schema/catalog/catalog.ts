@@ -556,6 +556,7 @@ export class Catalog implements CoordinatedCatalog {
       const nextId = parseCounter(await transaction.get(nextGlobalIdKey));
       if (Number(stored) !== base.version)
         throw new TransactionError('write-conflict', 'another DDL statement changed the schema concurrently');
+      await note?.checkOwnership(transaction);
       const schema = new SchemaEdit(base, transaction, nextId, note?.job?.id);
       const result = await edit(schema);
       schema.removed.deleteStoredState(transaction);

@@ -34,6 +34,8 @@ export class JobRecorder {
   #job: DdlJob | undefined;
   #uncommittedJob: DdlJob | undefined;
   #ownJobId: number | undefined;
+  /** The running job's record, as the current attempt of a schema change has read it. */
+  #storedJob: DdlJob | undefined;
   #binlogRewrite: BinlogRewrite | undefined;
   #progress: JobProgress = { state: 'synced', schemaState: 'public' };
 
@@ -97,6 +99,15 @@ export class JobRecorder {
   }
 
   /**
+   * Begins each attempt of a schema change. Throws JobOwnershipLostError if another server has taken the job over, so that
+   * an edit never sees the schema that the other server has left.
+   */
+  async checkOwnership(transaction: Transaction): Promise<void> {
+    const known = this.#job;
+    this.#storedJob = known === undefined || hasEnded(known) ? undefined : await readOwnedJob(transaction, known);
+  }
+
+  /**
    * Writes the job record in the transaction of a schema change and returns the job id. It may be repeated until
    * `markCommitted` is called. Throws 8214 if the job was cancelled.
    */
@@ -104,7 +115,7 @@ export class JobRecorder {
     const { transaction, snapshot } = schema;
     const known = this.#job;
     const state = this.#progress.state ?? 'synced';
-    if (known !== undefined && !hasEnded(known)) await checkOwner(transaction, known, state);
+    if (this.#storedJob !== undefined) refuseIfCancelled(this.#storedJob, state);
     const id = known?.id ?? this.#ownJobId ?? schema.allocateId();
     const { work, ...progress } = this.#progress;
     const job: DdlJob = {
@@ -135,7 +146,7 @@ export class JobRecorder {
     const next: DdlJob = { ...known, ...this.#progress };
     const job = hasEnded(next) ? { ...next, work: undefined } : next;
     await inTransaction(storage, async (transaction) => {
-      await checkOwner(transaction, known, job.state);
+      refuseIfCancelled(await readOwnedJob(transaction, known), job.state);
       await storeJob(transaction, job, known);
     });
     this.#job = job;
@@ -160,10 +171,14 @@ async function storeJob(transaction: Transaction, job: DdlJob, before: DdlJob | 
   putJob(transaction, job, before);
 }
 
-async function checkOwner(transaction: Transaction, job: DdlJob, next: JobState): Promise<void> {
+async function readOwnedJob(transaction: Transaction, job: DdlJob): Promise<DdlJob> {
   const current = await readRecord<DdlJob>(transaction, runningJobKey(job.id));
   if (current === undefined || !isSameLease(current, job))
     throw new JobOwnershipLostError(`job ${job.id} is no longer owned by this server`);
+  return current;
+}
+
+function refuseIfCancelled(current: DdlJob, next: JobState): void {
   const goesBack = next === 'rollingback' || next === 'rollback done' || next === 'cancelled';
   if (current.state === 'cancelling' && !goesBack) throw sqlErrors.cancelledDdlJob();
 }

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { realEnv } from '../../../base/index.ts';
+import { defined, realEnv } from '../../../base/index.ts';
 import { schemaDiffs } from '../../../sql/metadata/meta-keys.ts';
 import { Catalog } from '../../../sql/schema/catalog/catalog.ts';
 import { listJobs } from '../../../sql/schema/catalog/job-list.ts';
+import { JobOwnershipLostError, JobRecorder } from '../../../sql/schema/catalog/job-recorder.ts';
 import { SqlHarness } from '../support/sql-harness.ts';
 import { openTestStorage } from '../support/test-storage.ts';
 
@@ -98,4 +99,20 @@ test('the table definitions of a large dropped database are saved in records of 
   const tables = (await catalog.history.databasesAt(before, catalog.snapshot()))?.get('d')?.tables;
   assert.deepEqual([...(tables?.keys() ?? [])].sort(), [...'abcdefg']);
   for (const table of tables?.values() ?? []) assert.ok(table.columns.every((column) => column.comment === comment));
+});
+
+test('a job that another server has finished fails before its edit sees the schema', async (t) => {
+  const storage = await openTestStorage();
+  const sql = await SqlHarness.open(storage);
+  t.after(() => sql.close());
+  await sql.query('CREATE DATABASE d');
+  const catalog = await Catalog.open(storage, realEnv);
+  t.after(() => catalog.close());
+  const finished = defined((await listJobs(storage))[0], 'the job');
+  const stalled = new JobRecorder(finished);
+  stalled.adoptOrphanedJob({ ...finished, state: 'running' });
+  await assert.rejects(
+    catalog.changeSchema(() => assert.fail('the edit ran'), stalled),
+    JobOwnershipLostError,
+  );
 });
