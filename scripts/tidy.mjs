@@ -114,6 +114,12 @@ const SINGLE_MECHANISMS = [
     allowed: ['base/env/real/real-threads.ts', 'base/env/real/real-processes.ts'],
   },
   {
+    pattern: /\bFullSession\b|: ServerContext\b(?!\[)/,
+    remedy: 'name the services that the code uses, with SessionWith or Pick<ServerContext, …>',
+    within: ['sql/session', 'sql/infoschema'],
+    allowed: ['sql/session/dispatch', 'sql/session/state/session.ts'],
+  },
+  {
     pattern: /\bisTikv\b/,
     remedy: 'ask for a capability of the storage (sql/metadata/storage-capabilities.ts)',
     within: ['sql'],

@@ -17,7 +17,7 @@ import { openInternalSession } from '../session/dispatch/internal-session.ts';
 import type { SqlSessionFactory } from '../session/dispatch/session-factory.ts';
 import { readChannels } from '../session/replication/channels/channel-records.ts';
 import { ReplicationFilter } from '../session/replication/channels/replication-filter.ts';
-import type { ServerContext } from '../session/state/server-context.ts';
+import type { CommonServices, ServerContext } from '../session/state/server-context.ts';
 import { timeZoneOf } from '../session/variables/time-zone.ts';
 import { isInTtlWindow } from '../session/variables/ttl-settings.ts';
 import { requireVariable } from '../session/variables/variable-definition.ts';
@@ -36,7 +36,11 @@ const DELETE_ATTEMPTS = 3;
 const LOCK_CONFLICTS: ReadonlySet<number> = new Set([1205, 1213]);
 
 /** Returns why the variables of this server forbid row expiry at the moment, or undefined if they allow it. */
-function pauseReasonFromVariables({ globals, env, settings }: ServerContext): string | undefined {
+function pauseReasonFromVariables({
+  globals,
+  env,
+  settings,
+}: Pick<ServerContext, 'globals' | 'env' | 'settings'>): string | undefined {
   if (!settings.areCurrent(0)) return 'the schema lease has expired';
   if (globals.number('tidb_ttl_job_enable') === 0) return 'tidb_ttl_job_enable is OFF';
   if (globals.number('read_only') === 1 || globals.number('super_read_only') === 1) return 'the server is read-only';
@@ -45,7 +49,7 @@ function pauseReasonFromVariables({ globals, env, settings }: ServerContext): st
 
 /** Returns a function that gives the reason why a table's rows do not expire at the moment, or undefined if they may. */
 export async function readTtlPauses(
-  server: ServerContext,
+  server: CommonServices & Pick<ServerContext, 'settings' | 'userLocks'>,
   schema: CatalogSnapshot,
 ): Promise<(database: string, table: string) => string | undefined> {
   const reason = pauseReasonFromVariables(server);

@@ -5,7 +5,6 @@
 
 import { LISTED_COMMAND_COUNTERS } from '../session/monitoring/command-counters.ts';
 import { isoMicros } from '../session/monitoring/logs/logged-session.ts';
-import type { ServerContext } from '../session/state/server-context.ts';
 import {
   type CounterName,
   SERVER_COUNTERS,
@@ -13,7 +12,7 @@ import {
   type StatusCounters,
 } from '../statement/status-counters.ts';
 import { applyFilters } from './name-index.ts';
-import type { VirtualContext, VirtualRow } from './virtual-rows.ts';
+import type { ShownServices, VirtualContext, VirtualRow } from './virtual-rows.ts';
 
 const PLACEHOLDER_NAMES: readonly string[] = (
   'Acl_cache_items_count Binlog_cache_disk_use Binlog_cache_use Binlog_stmt_cache_disk_use Binlog_stmt_cache_use ' +
@@ -91,7 +90,7 @@ function valuesOf(counters: StatusCounters, names: readonly CounterName[]): Stat
   return Object.fromEntries(names.map((name) => [name, counters.get(name)]));
 }
 
-function rowLockValues({ status, processes }: ServerContext): Readonly<Record<string, number>> {
+function rowLockValues({ status, processes }: ShownServices): Readonly<Record<string, number>> {
   const current = processes.all().filter(({ transaction }) => transaction.open?.activity?.waitsFor !== undefined);
   const ended = status.counters.get('Innodb_row_lock_waits');
   const totalMs = status.counters.get('Innodb_row_lock_time');

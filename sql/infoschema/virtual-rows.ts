@@ -5,12 +5,41 @@ import { type ColumnInfo, DateTime, type Datum, type TableInfo, type TimeZone } 
 import type { CatalogSnapshot } from '../schema/catalog/catalog-snapshot.ts';
 import type { PushedFilters } from '../schema/catalog/virtual-schema.ts';
 import type { StatisticsManager } from '../schema/statistics/statistics-manager.ts';
-import type { ServerContext } from '../session/state/server-context.ts';
+import type { CommonServices, ServerContext } from '../session/state/server-context.ts';
 import type { StatementContext } from '../statement/statement-context.ts';
+
+/** The services whose state the system tables show. */
+export type ShownServices = CommonServices &
+  Pick<
+    ServerContext,
+    | 'accounts'
+    | 'activities'
+    | 'address'
+    | 'binlog'
+    | 'branches'
+    | 'channels'
+    | 'clockHistory'
+    | 'cluster'
+    | 'columnar'
+    | 'deadlocks'
+    | 'gateways'
+    | 'logSettings'
+    | 'logs'
+    | 'members'
+    | 'memoryBudget'
+    | 'persisted'
+    | 'processes'
+    | 'replicas'
+    | 'resources'
+    | 'settings'
+    | 'status'
+    | 'summaries'
+    | 'userLocks'
+  >;
 
 /** The state that a provider can read. */
 export interface VirtualContext {
-  readonly server: ServerContext;
+  readonly server: ShownServices;
   readonly catalog: CatalogSnapshot;
   readonly statement: StatementContext;
   /** A provider may leave out the rows that these filters reject. */

@@ -7,7 +7,6 @@ import { chain, defined } from '../../base/index.ts';
 import { STOPWORDS } from '../../engine/index.ts';
 import type { CatalogSnapshot } from '../schema/catalog/catalog-snapshot.ts';
 import type { VirtualSchema, VirtualTable } from '../schema/catalog/virtual-schema.ts';
-import type { ServerContext } from '../session/state/server-context.ts';
 import type { StatementContext } from '../statement/statement-context.ts';
 import { accountRows } from './account-rows.ts';
 import { columnarRows } from './columnar-rows.ts';
@@ -42,6 +41,7 @@ import { tableUsageRows } from './table-usage-rows.ts';
 import { threadRows } from './thread-rows.ts';
 import { ttlTables } from './ttl-rows.ts';
 import { unfilledTableProvider } from './unfilled-tables.ts';
+import type { ShownServices } from './virtual-rows.ts';
 import { type RowProvider, type RowProviders, rowsInColumnOrder, type VirtualContext } from './virtual-rows.ts';
 
 /** A statement may describe a different catalog than the cluster's, as SHOW COLUMNS does for a temporary table. */
@@ -101,7 +101,7 @@ const tablesBySchema: (readonly SystemTableDefinition[])[] = [];
 
 /** `catalog` returns the latest schema on each call. `tables` supplies the ids and statistics of stored tables. */
 export function createVirtualSchemas(
-  server: ServerContext,
+  server: ShownServices,
   catalog: () => CatalogSnapshot,
   tables: Pick<VirtualContext, 'nextId' | 'statistics'>,
 ): readonly VirtualSchema[] {

@@ -3,7 +3,7 @@
 import { fieldTypes, sqlErrors } from '../../../engine/index.ts';
 import type { AdminStatement } from '../../../parser/index.ts';
 import { cancelJob, runningJobsOf } from '../../schema/catalog/job-list.ts';
-import type { Session } from '../state/session.ts';
+import type { SessionWith } from '../state/session.ts';
 import type { CommandResult } from './command.ts';
 import { explainSchedule } from './placement.ts';
 import { resultColumn, textColumn } from './rows.ts';
@@ -39,7 +39,7 @@ const OVERVIEW_COLUMNS = [
 ];
 
 export async function runAdmin(
-  session: Session,
+  session: SessionWith<'cluster' | 'gateways'>,
   { action }: AdminStatement,
   source: Buffer,
 ): Promise<CommandResult | undefined> {
@@ -74,7 +74,7 @@ export async function runAdmin(
  * ADMIN SHOW DDL. There is no single DDL owner, because each gateway runs its own clients' statements. The owner shown
  * is that of the oldest job, or this gateway.
  */
-async function showOverview(session: Session): Promise<CommandResult> {
+async function showOverview(session: SessionWith<'gateways'>): Promise<CommandResult> {
   const { storage, gateways } = session.server;
   const jobs = await runningJobsOf(storage);
   const { ownId: self, ownerAddress } = await gateways.locateOwner(jobs[0]?.owner);

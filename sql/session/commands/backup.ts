@@ -23,10 +23,12 @@ import type {
   RestoreOptions,
 } from '../../statement/backups.ts';
 import { givenOrCurrentDatabase } from '../../statement/default-database.ts';
-import type { Session } from '../state/session.ts';
+import type { Session, SessionWith } from '../state/session.ts';
 import { StatementRun } from '../state/statement-run.ts';
 import type { CommandResult } from './command.ts';
 import { addWarning } from './rows.ts';
+
+type BackupSession = SessionWith<'backups' | 'files' | 'offload'>;
 
 const KEY_FILE = 'encryption_keyfile';
 const MAX_CONCURRENCY = 64;
@@ -35,13 +37,13 @@ const MAX_DURATION_MS = 36_500 * DAY_MS;
 /** TiDB options that are ignored, because their effect is either the default or harmless to omit. */
 const IGNORED_OPTIONS: ReadonlySet<string> = new Set(['checksum', 'send_credentials_to_tikv', 'ignore_stats']);
 
-function requireBackups({ server }: Session, what: string): Backups {
+function requireBackups({ server }: SessionWith<'backups'>, what: string): Backups {
   if (server.backups === undefined) throw sqlErrors.notSupportedYet(`${what} on this server`);
   return server.backups;
 }
 
 /** Without SUPER, a directory must be inside the one that secure_file_priv names, if it names one. Throws 1290. */
-async function checkDirectory({ access, server: { files } }: Session, target: string): Promise<void> {
+async function checkDirectory({ access, server: { files } }: SessionWith<'files'>, target: string): Promise<void> {
   if (files === undefined || /^s3:\/\//i.test(target) || access.hasGlobalPrivilege('SUPER')) return;
   if (await files.containsDirectory(pathOfLocalUrl(target))) return;
   throw sqlErrors.optionPreventsStatement('--secure-file-priv');
@@ -58,7 +60,7 @@ function optionsOf({ options }: BackupStatement, ...known: readonly string[]): O
 }
 
 /** The key file is subject to secure_file_priv like a directory target. */
-async function keyFileOf(session: Session, { options }: BackupStatement): Promise<string | undefined> {
+async function keyFileOf(session: SessionWith<'files'>, { options }: BackupStatement): Promise<string | undefined> {
   const given = options.findLast(({ name }) => name === KEY_FILE);
   if (given === undefined) return undefined;
   await checkDirectory(session, `local://${given.value}`);
@@ -129,7 +131,10 @@ async function stopLogBackup(session: Session, backups: Backups): Promise<undefi
     addWarning(session, sqlErrors.backupFailed('the upload was failing, so the target may lack the latest commits'));
 }
 
-export async function runBackup(session: Session, statement: BackupStatement): Promise<CommandResult | undefined> {
+export async function runBackup(
+  session: BackupSession,
+  statement: BackupStatement,
+): Promise<CommandResult | undefined> {
   const { action, target } = statement;
   const items = namedDatabasesAndTables(session, statement);
   const objects = items.length === 0 ? undefined : items.map(({ from }) => from);
@@ -235,7 +240,7 @@ function requireBackupableObject({ planner }: Session, { database, table }: Obje
 }
 
 async function restoreItems(
-  session: Session,
+  session: SessionWith<'files' | 'offload'>,
   backups: Backups,
   options: RestoreOptions,
   items: readonly RestoredItem[],
@@ -388,7 +393,7 @@ function logStatusSelectList(status: Partial<LogBackupStatus>, skewMs: number): 
 
 /** `where` is the SQL text of the WHERE clause that filters the result. */
 export async function showBackups(
-  session: Session,
+  session: SessionWith<'backups' | 'clockHistory'>,
   kind: 'backups' | 'restores' | 'backup logs status',
   where: string,
 ): Promise<CommandResult> {

@@ -23,7 +23,7 @@ import {
   type BinaryLog,
   type LogStatus,
 } from '../../statement/binary-log.ts';
-import type { Session } from '../state/session.ts';
+import type { Session, SessionWith } from '../state/session.ts';
 import { forgetAppliedGtids } from './replica.ts';
 import { addWarning } from './rows.ts';
 
@@ -33,7 +33,7 @@ const RESTART_POLL_MS = 200;
 
 /** PURGE BINARY LOGS TO and PURGE BINARY LOGS BEFORE. */
 export async function purgeBinaryLogs(
-  session: Session,
+  session: SessionWith<'binlog'>,
   { to, before }: PurgeBinaryLogs,
   source: Buffer,
 ): Promise<void> {
@@ -52,7 +52,7 @@ export async function purgeBinaryLogs(
 }
 
 /** FLUSH BINARY LOGS. A new file starts after all transactions committed so far. */
-export async function rotateBinaryLog({ server }: Session): Promise<void> {
+export async function rotateBinaryLog({ server }: SessionWith<'binlog'>): Promise<void> {
   if (server.binlog === undefined) return;
   const value = Buffer.from(String(await server.storage.currentTs()));
   await changeKeys(server.storage, [{ key: binlogRotationKey, value }]);
@@ -62,7 +62,7 @@ export async function rotateBinaryLog({ server }: Session): Promise<void> {
  * RESET MASTER [TO n] and RESET BINARY LOGS AND GTIDS [TO n]. The binlog restarts at the first GTID, with file 1 or
  * file n.
  */
-export async function resetBinaryLogs(session: Session, target: string): Promise<void> {
+export async function resetBinaryLogs(session: SessionWith<'binlog' | 'gtidClaims'>, target: string): Promise<void> {
   const { binlog, storage } = session.server;
   const text = /\bto\s+(\S+)$/.exec(target)?.[1] ?? '1';
   const firstFile = Number(text);

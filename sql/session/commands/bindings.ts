@@ -15,14 +15,17 @@ import { hintableNodes, isBindable } from '../plan-bindings/bound-statement.ts';
 import { MAX_BINDING_BYTES } from '../plan-bindings/limits.ts';
 import { bindingDigest, type PlanBinding } from '../plan-bindings/plan-binding.ts';
 import { countParameters } from '../plan-cache/prepared-texts.ts';
-import type { Session } from '../state/session.ts';
+import type { Session, SessionWith } from '../state/session.ts';
 import type { CommandResult } from './command.ts';
 import { addWarning } from './rows.ts';
 import { showRowsQuery } from './show/shown-rows.ts';
 
 type Scope = BindingStatement['scope'];
 
-export async function runBinding(session: Session, statement: BindingStatement): Promise<void> {
+export async function runBinding(
+  session: SessionWith<'bindings' | 'settings'>,
+  statement: BindingStatement,
+): Promise<void> {
   const { action, scope } = statement;
   if (statement.action === 'create') {
     const binding = await newBinding(session, statement.original, statement.hinted);
@@ -46,7 +49,7 @@ export async function runBinding(session: Session, statement: BindingStatement):
 }
 
 async function applyBindingEdit(
-  { server, state }: Session,
+  { server, state }: SessionWith<'bindings' | 'settings'>,
   scope: Scope,
   digest: string,
   edit: BindingEdit,
@@ -124,7 +127,7 @@ const SHOW_BINDINGS_COLUMNS = [
 ];
 
 /** Lists the bindings with TiDB's columns, the most recently changed first. */
-export function showBindings(session: Session, scope: Scope, where: string): CommandResult {
+export function showBindings(session: SessionWith<'bindings'>, scope: Scope, where: string): CommandResult {
   const { server, state } = session;
   const timeText = (ms: number): string => {
     const local = new Date(ms + 1000 * state.timeZone.offsetSecondsAt(ms * 1000));

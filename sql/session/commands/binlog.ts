@@ -4,7 +4,7 @@ import { sqlErrors } from '../../../engine/index.ts';
 import type { BinlogStatement } from '../../../parser/index.ts';
 import type { EventDecoder, ReplayedRows } from '../../statement/event-decoder.ts';
 import type { PrivilegeRequirement } from '../../statement/required-privileges.ts';
-import type { Session } from '../state/session.ts';
+import type { Session, SessionWith } from '../state/session.ts';
 
 const BASE64 = /^[A-Za-z0-9+/]*={0,2}$/;
 
@@ -12,7 +12,7 @@ const BASE64 = /^[A-Za-z0-9+/]*={0,2}$/;
 const decoders = new WeakMap<Session, EventDecoder>();
 
 /** Throws if the events are invalid or their rows cannot be applied. In that case none of them takes effect. */
-export async function runBinlog(session: Session, { text }: BinlogStatement): Promise<void> {
+export async function runBinlog(session: SessionWith<'openDecoder'>, { text }: BinlogStatement): Promise<void> {
   const decoder = decoders.get(session) ?? session.server.openDecoder?.();
   if (decoder === undefined) throw sqlErrors.notSupportedYet('BINLOG');
   decoders.set(session, decoder);

@@ -1,6 +1,7 @@
 /**
  * The types of command handlers. A command is a statement that runs without a query plan, such as SET, SHOW or COMMIT.
- * A module with several related commands exports one object that maps their statement kinds to handlers.
+ * A module with several related commands exports one object that maps their statement kinds to handlers. `In` is
+ * the type of the session, which names the server's services that the handlers use (see `SessionWith`).
  */
 
 import { chain, type ValueOrPromise } from '../../../base/index.ts';
@@ -10,8 +11,8 @@ import type { ResultDestination, Session } from '../state/session.ts';
 import { type ResultRows, sendRows } from './rows.ts';
 
 /** Sends its result to `answer`, or throws a SqlError. `source` is the text that the statement's spans refer to. */
-export type Handler<S> = (
-  session: Session,
+export type Handler<S, In extends Session = Session> = (
+  session: In,
   statement: S,
   answer: ResultDestination,
   source: Buffer,
@@ -22,7 +23,7 @@ export type CommandKind = Exclude<
   'query' | 'insert' | 'update' | 'delete' | 'flashback-to-timestamp' | SchemaChange['kind']
 >;
 
-export type Commands = { readonly [K in CommandKind]?: Handler<StatementOf<K>> };
+export type Commands<In extends Session = Session> = { readonly [K in CommandKind]?: Handler<StatementOf<K>, In> };
 
 /** The rows of a command, a query that selects them, or a function that sends them. */
 export type CommandResult =
@@ -31,14 +32,14 @@ export type CommandResult =
   | ((answer: ResultDestination) => ValueOrPromise<void>);
 
 /** A command that returns its result instead of sending it. If it returns nothing, the client gets an OK packet. */
-export type Command<S> = (
-  session: Session,
+export type Command<S, In extends Session = Session> = (
+  session: In,
   statement: S,
   source: Buffer,
 ) => ValueOrPromise<void> | ValueOrPromise<CommandResult | undefined>;
 
 /** Returns the handler that runs a command and sends its result. */
-export function handlerOf<S>(command: Command<S>): Handler<S> {
+export function handlerOf<S, In extends Session = Session>(command: Command<S, In>): Handler<S, In> {
   return (session, statement, answer, source) =>
     chain(command(session, statement, source) as ValueOrPromise<CommandResult | undefined>, (result) => {
       if (result === undefined) return session.ok(answer);

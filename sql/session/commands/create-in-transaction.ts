@@ -5,7 +5,7 @@
  */
 
 import { type CreateTable, type Statement, statementSource } from '../../../parser/index.ts';
-import type { ResultDestination, Session } from '../state/session.ts';
+import type { ResultDestination, SessionWith } from '../state/session.ts';
 import { statementTextLogger } from './logged-statements.ts';
 import { hasExactBinlog } from './xa.ts';
 
@@ -26,7 +26,7 @@ export function withoutStartTransaction(text: string): string {
 
 /** A GTID that the client has set applies to the transaction with the rows. */
 export async function createInTransaction(
-  session: Session,
+  session: SessionWith<'logSettings'>,
   { start, end }: CreateTable,
   source: Buffer,
   answer: ResultDestination,

@@ -5,7 +5,7 @@ import { Decimal, sqlErrors, type TypedValue } from '../../../engine/index.ts';
 import type { DoStatement, ExecuteStatement, PrepareStatement } from '../../../parser/index.ts';
 import { traitsOf } from '../../statement/traits.ts';
 import { CapturingWriter } from '../state/capture.ts';
-import type { ResultDestination, Session } from '../state/session.ts';
+import type { ResultDestination, Session, SessionWith } from '../state/session.ts';
 import { type Commands, handlerOf } from './command.ts';
 import { describePrepared } from './describe-prepared.ts';
 
@@ -17,7 +17,7 @@ export const SESSION_COMMANDS = {
   deallocate: handlerOf((session, { name }) => session.prepared.deleteNamed(name.name)),
   help: handlerOf(() => ({ query: "SELECT '' AS name, '' AS description, '' AS example LIMIT 0" })),
   comment: (session, _, answer) => session.ok(answer),
-} satisfies Commands;
+} satisfies Commands<SessionWith<'runningStatementMemory'>>;
 
 function runPrepare(session: Session, statement: PrepareStatement, answer: ResultDestination): ValueOrPromise<void> {
   const { name, source } = statement;
@@ -39,7 +39,11 @@ function textOf({ value }: TypedValue): string {
   return value instanceof Uint8Array ? Buffer.from(value).toString('utf8') : String(value);
 }
 
-function runExecute(session: Session, statement: ExecuteStatement, answer: ResultDestination): ValueOrPromise<void> {
+function runExecute(
+  session: SessionWith<'runningStatementMemory'>,
+  statement: ExecuteStatement,
+  answer: ResultDestination,
+): ValueOrPromise<void> {
   const prepared = session.prepared.named(statement.name.name, 'EXECUTE');
   const parameters = statement.variables.map(({ name }) => ({
     ...session.functions.userVariable(name),

@@ -6,14 +6,14 @@
 import { type ValueOrPromise, withFinally } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import type { ExplainStatement } from '../../../parser/index.ts';
-import type { ResultDestination, Session } from '../state/session.ts';
+import type { ResultDestination, SessionWith } from '../state/session.ts';
 import { integerOf } from './dynamic-statements.ts';
 import { literalValue } from './literal-value.ts';
 
 const EXPLAINABLE_STATEMENT = /^\s*(select|with|table|values|\(|insert|replace|update|delete)/i;
 
 export function explainConnection(
-  session: Session,
+  session: SessionWith<'processes'>,
   { format, target: what }: ExplainStatement,
   answer: ResultDestination,
 ): ValueOrPromise<void> {

@@ -3,7 +3,7 @@
 import { sqlErrors, textToBinary } from '../../../engine/index.ts';
 import type { ImportClauses, LoadData } from '../../../parser/index.ts';
 import { warnOfIgnored } from '../../statement/compatibility.ts';
-import type { Session } from '../state/session.ts';
+import type { SessionWith } from '../state/session.ts';
 import { StatementRun } from '../state/statement-run.ts';
 
 export interface Load extends LoadData {
@@ -52,7 +52,7 @@ const OPTIONS: ReadonlyMap<string, Option> = new Map<string, Option>([
 ]);
 
 /** Returns LOAD DATA and LOAD XML unchanged. Throws 8157 and 8163 to 8166. */
-export function withImportOptions(session: Session, statement: LoadData): Load {
+export function withImportOptions(session: SessionWith<'files' | 'offload'>, statement: LoadData): Load {
   const { importClauses, file, fields } = statement;
   if (importClauses === undefined) return statement;
   const { isStream, options, format = /\.parquet$/i.test(file) ? 'parquet' : 'csv' } = importClauses;

@@ -46,7 +46,7 @@ import { isStoredCall } from '../../planning/binder/stored-calls.ts';
 import { columnLength } from '../../protocol/mysql/messages/column-definition.ts';
 import { givenOrCurrentDatabase } from '../../statement/default-database.ts';
 import { unpreparedParseOptions } from '../state/client-text.ts';
-import type { ResultDestination, Session } from '../state/session.ts';
+import type { ResultDestination, Session, SessionWith } from '../state/session.ts';
 import type { HiddenTable } from '../state/statement-planner.ts';
 import { StatementRun } from '../state/statement-run.ts';
 import { type Load, withImportOptions } from './import-options.ts';
@@ -60,7 +60,11 @@ const SAVEPOINT = '\0load data';
 /** A file above this size is loaded into an empty table through a shadow table, which costs a schema change. */
 const LARGE_FILE_BYTES = 1024 * 1024;
 
-export async function runLoadData(session: Session, given: LoadData, answer: ResultDestination): Promise<void> {
+export async function runLoadData(
+  session: SessionWith<'files' | 'offload'>,
+  given: LoadData,
+  answer: ResultDestination,
+): Promise<void> {
   const statement = withImportOptions(session, given);
   // local_infile protects the client's files. A stream names no file, so it needs no such protection.
   if (statement.local && !isImportStream(statement) && session.state.numericVariable('local_infile') === 0)
@@ -81,7 +85,7 @@ function isImportStream({ importClauses }: LoadData): boolean {
 
 /** Implements the option create_table of IMPORT INTO. The table appears with all of its rows, or not at all. */
 async function createTableAndLoad(
-  session: Session,
+  session: SessionWith<'files' | 'offload'>,
   statement: Load,
   load: (hidden: HiddenTable) => Promise<void>,
 ): Promise<void> {
@@ -104,7 +108,11 @@ interface LoadDestination {
   readonly hidden: HiddenTable | undefined;
 }
 
-async function loadText(session: Session, statement: Load, destination: LoadDestination): Promise<void> {
+async function loadText(
+  session: SessionWith<'files' | 'offload'>,
+  statement: Load,
+  destination: LoadDestination,
+): Promise<void> {
   const loader = new Loader(session, statement, destination);
   const format = loader.textFormat();
   let reader = loader.textReader(format);
@@ -119,7 +127,11 @@ async function loadText(session: Session, statement: Load, destination: LoadDest
 }
 
 /** Loads a Parquet file. Fields are matched to columns by name, unless the statement has a column list. */
-async function loadParquet(session: Session, statement: Load, destination: LoadDestination): Promise<void> {
+async function loadParquet(
+  session: SessionWith<'files' | 'offload'>,
+  statement: Load,
+  destination: LoadDestination,
+): Promise<void> {
   await withResource(await openRandomAccess(session, statement), async (file) => {
     const { ParquetSource } = await import('../../execution/files/parquet/parquet-source.ts');
     const source = await ParquetSource.open(statement.file, file);
@@ -150,7 +162,7 @@ function clientData({ control }: Session, statement: LoadData): AsyncIterable<Ui
 }
 
 /** Opens the file for random access. A client's file is first copied to disk, because Parquet is read from the end. */
-async function openRandomAccess(session: Session, statement: LoadData): Promise<RandomAccessFile> {
+async function openRandomAccess(session: SessionWith<'files'>, statement: LoadData): Promise<RandomAccessFile> {
   if (!statement.local) return requireServerFiles(session.server).openRandomAccess(statement.file);
   const copy = defined(session.server.memory.files, 'the server has a directory for temporary files').create();
   let sizeBytes = 0;
@@ -167,7 +179,7 @@ async function openRandomAccess(session: Session, statement: LoadData): Promise<
   return { sizeBytes, read: async (offset, length) => copy.read(offset, length), close: () => copy.close() };
 }
 
-async function openFile(session: Session, statement: LoadData): Promise<SourceFile> {
+async function openFile(session: SessionWith<'files'>, statement: LoadData): Promise<SourceFile> {
   if (statement.local) return clientFile(clientData(session, statement));
   const file = await requireServerFiles(session.server).open(statement.file);
   // The file may be a pipe with a slow writer, so the wait must be interruptible.
@@ -231,7 +243,7 @@ type InsertBatch = (batch: LoadBatch) => Promise<void>;
 class Loader {
   readonly #totals: LoadTotals;
   readonly #hiddenTable: HiddenTable | undefined;
-  readonly #session: Session;
+  readonly #session: SessionWith<'files' | 'offload'>;
   readonly #statement: Load;
   readonly #ignoresErrors: boolean;
   readonly #text: FileFieldDecoder;
@@ -240,7 +252,7 @@ class Loader {
   /** The rows collected for the next batch. */
   #rows: SourceRow[] = [];
 
-  constructor(session: Session, statement: Load, { totals, hidden }: LoadDestination) {
+  constructor(session: SessionWith<'files' | 'offload'>, statement: Load, { totals, hidden }: LoadDestination) {
     const { state } = session;
     const { table, duplicates, local } = statement;
     if (table.schema === undefined && state.database === null) throw sqlErrors.noDb();

@@ -37,7 +37,9 @@ export function statementTextLogger(
 }
 
 /** Like `handlerOf`, but the statement's text goes to the binlog before its result is sent, if its traits require that. */
-export function withStatementBinlogging<S extends Statement>(command: Command<S>): Handler<S> {
+export function withStatementBinlogging<S extends Statement, In extends Session = Session>(
+  command: Command<S, In>,
+): Handler<S, In> {
   return handlerOf(async (session, statement, source) => {
     const result = await command(session, statement, source);
     if (traitsOf(statement).logged === 'text') await logStatement(session, statement, source);

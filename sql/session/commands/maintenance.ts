@@ -17,7 +17,7 @@ import { accountName } from '../../schema/privilege/account-store.ts';
 import { reloadsTls } from '../../schema/privilege/other-statements.ts';
 import { isSystemRole } from '../../schema/privilege/roles.ts';
 import type { Process } from '../monitoring/process-list.ts';
-import type { Session } from '../state/session.ts';
+import type { Session, SessionWith } from '../state/session.ts';
 import { runAnalyze } from './analyze.ts';
 import { resetBinaryLogs, rotateBinaryLog } from './binary-logs.ts';
 import { type CommandResult, type Commands, handlerOf } from './command.ts';
@@ -38,6 +38,19 @@ import { rebuildWarnings } from './outdated-keys.ts';
 import { addWarning } from './rows.ts';
 import { checksumTables, checkTable } from './table-checks.ts';
 
+type MaintenanceSession = SessionWith<
+  | 'accounts'
+  | 'binlog'
+  | 'gateways'
+  | 'gtidClaims'
+  | 'logs'
+  | 'persisted'
+  | 'processes'
+  | 'settings'
+  | 'status'
+  | 'usage'
+>;
+
 export const MAINTENANCE_COMMANDS = {
   flush: withStatementBinlogging(runFlush),
   'analyze-table': withStatementBinlogging(runAnalyze),
@@ -45,9 +58,9 @@ export const MAINTENANCE_COMMANDS = {
   reset: handlerOf(runReset),
   kill: handlerOf(runKill),
   other: handlerOf(runReloadTls),
-} satisfies Commands;
+} satisfies Commands<MaintenanceSession & SessionWith<'cluster' | 'reloadCertificate'>>;
 
-async function runReloadTls(session: Session, statement: UnparsedStatement): Promise<void> {
+async function runReloadTls(session: SessionWith<'reloadCertificate'>, statement: UnparsedStatement): Promise<void> {
   if (!reloadsTls(statement)) throw sqlErrors.notSupportedYet(statement.command);
   const { reloadCertificate } = session.server;
   if (reloadCertificate === undefined)
@@ -60,7 +73,7 @@ async function runReloadTls(session: Session, statement: UnparsedStatement): Pro
   });
 }
 
-async function runKill(session: Session, statement: KillStatement, source: Buffer): Promise<void> {
+async function runKill(session: MaintenanceSession, statement: KillStatement, source: Buffer): Promise<void> {
   const { id } = statement;
   const value = literalValue(session, id) ?? (await session.statements.evaluate(source.subarray(id.start, id.end)));
   const connectionId = integerOf(value) ?? 0;
@@ -76,7 +89,11 @@ async function runKill(session: Session, statement: KillStatement, source: Buffe
  * Users may kill their own connections, and administrators those of others. Killing a system user's connection also
  * requires SYSTEM_USER.
  */
-async function mayKill(session: Session, connectionId: number, target: Process | undefined): Promise<boolean> {
+async function mayKill(
+  session: SessionWith<'accounts' | 'gateways'>,
+  connectionId: number,
+  target: Process | undefined,
+): Promise<boolean> {
   const { access, server } = session;
   const isAdministrator = access.hasGlobalPrivilege('SUPER', 'CONNECTION_ADMIN');
   if (isAdministrator && access.hasGlobalPrivilege('SYSTEM_USER')) return true;
@@ -90,7 +107,7 @@ async function mayKill(session: Session, connectionId: number, target: Process |
   return account === undefined || !isSystemRole(server.accounts, accountName(account.user, account.host));
 }
 
-async function runFlush(session: Session, statement: FlushStatement): Promise<void> {
+async function runFlush(session: MaintenanceSession, statement: FlushStatement): Promise<void> {
   if (statement.targets.includes('tables')) {
     session.handlers.rewind();
     await flushTables(session, statement);
@@ -112,7 +129,7 @@ async function runFlush(session: Session, statement: FlushStatement): Promise<vo
   if (statement.targets.some((target) => target === 'logs' || target === 'binary logs')) await rotateBinaryLog(session);
 }
 
-async function runReset(session: Session, statement: ResetStatement): Promise<void> {
+async function runReset(session: MaintenanceSession, statement: ResetStatement): Promise<void> {
   const [what, name] = statement.target.split(/\s+/);
   if (what === 'master' || what === 'binary') return resetBinaryLogs(session, statement.target);
   if (what !== 'persist') throw sqlErrors.notSupportedYet(`RESET ${statement.target.toUpperCase()}`);
@@ -127,7 +144,7 @@ function maintenanceText(operation: string, ofPartitions: boolean): readonly Mai
   return [['status', 'OK']];
 }
 
-async function runMaintenance(session: Session, statement: TableMaintenance): Promise<CommandResult> {
+async function runMaintenance(session: SessionWith<'cluster'>, statement: TableMaintenance): Promise<CommandResult> {
   const { operation, tables, options, keyCache } = statement;
   if (operation === 'checksum') return checksumTables(session, tables, options);
   if (keyCache !== undefined && keyCache.toLowerCase() !== 'default') throw sqlErrors.unknownKeyCache(keyCache);
@@ -141,7 +158,7 @@ function isStoredTable({ planner, state }: Session, { schema, name }: TableName)
 }
 
 async function maintainTable(
-  session: Session,
+  session: SessionWith<'cluster'>,
   { operation, options, partitions }: TableMaintenance,
   table: TableName,
 ): Promise<readonly MaintenanceMessage[]> {

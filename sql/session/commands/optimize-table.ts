@@ -6,13 +6,13 @@ import type { PartitionNames, TableName } from '../../../parser/index.ts';
 import { capabilitiesOf } from '../../metadata/storage-capabilities.ts';
 import { isTemporaryTable } from '../../metadata/temporary-ids.ts';
 import { sqlErrorOfPd } from '../cluster/pd-errors.ts';
-import type { Session } from '../state/session.ts';
+import type { SessionWith } from '../state/session.ts';
 import { analyzeTable } from './analyze.ts';
 import type { MaintenanceMessage } from './maintenance-rows.ts';
 
 /** Returns the result messages, which are InnoDB's, and a warning for each store that failed. */
 export async function optimizeTable(
-  session: Session,
+  session: SessionWith<'cluster'>,
   name: TableName,
   partitions: PartitionNames | undefined,
 ): Promise<readonly MaintenanceMessage[]> {
@@ -27,7 +27,10 @@ export async function optimizeTable(
   return [['note', note], ...failures, ['status', 'OK']];
 }
 
-async function compact(session: Session, ranges: readonly KeyRange[]): Promise<readonly MaintenanceMessage[]> {
+async function compact(
+  session: SessionWith<'cluster'>,
+  ranges: readonly KeyRange[],
+): Promise<readonly MaintenanceMessage[]> {
   const { cluster, sharedPlanner } = session.server;
   const unsupported = (what: string): readonly MaintenanceMessage[] => {
     const { errno, message } = sqlErrors.notSupportedYet(`compaction by OPTIMIZE TABLE ${what}`);

@@ -34,9 +34,12 @@ import {
 } from '../replication/channels/replication-filter.ts';
 import { DEFAULT_SOURCE, withOptions } from '../replication/channels/source-settings.ts';
 import { MAX_CHANNEL_NAME_CHARACTERS, MAX_CHANNELS } from '../replication/limits.ts';
-import type { Session } from '../state/session.ts';
+import type { Session, SessionWith } from '../state/session.ts';
 import { addNote } from './rows.ts';
+import type { AssigningSession } from './set-variable.ts';
 import { defaultAssignment } from './set-variable.ts';
+
+type ReplicaSession = AssigningSession & SessionWith<'channels' | 'gtidClaims'>;
 
 type Command<Action> = ReplicationCommand & { readonly action: Action };
 
@@ -47,7 +50,7 @@ const JOB_POLL_MS = 100;
 const STREAM_OPTIONS = ['SOURCE_HOST', 'SOURCE_PORT', 'SOURCE_AUTO_POSITION'] as const;
 const SKIP_COUNTERS = ['sql_replica_skip_counter', 'sql_slave_skip_counter'];
 
-export async function controlReplica(session: Session, statement: ReplicationStatement): Promise<void> {
+export async function controlReplica(session: ReplicaSession, statement: ReplicationStatement): Promise<void> {
   const { command } = statement;
   const { storage, channels } = session.server;
   if (command.action === 'group-replication') throw sqlErrors.notSupportedYet('group replication');
@@ -72,7 +75,7 @@ function optionValue(options: readonly ReplicationOption[], name: string): Repli
 }
 
 /** Throws 1235 unless this server and the format of its binlog support channels. */
-async function requireChannelSupport({ server }: Session): Promise<void> {
+async function requireChannelSupport({ server }: ReplicaSession): Promise<void> {
   const { channels, binlog, logSettings } = server;
   if (channels === undefined) throw sqlErrors.notSupportedYet('replication from a source on this server');
   await logSettings?.refresh();
@@ -84,7 +87,7 @@ async function requireChannelSupport({ server }: Session): Promise<void> {
 }
 
 async function changeSource(
-  session: Session,
+  session: ReplicaSession,
   { options }: Command<'change-source'>,
   given: string | undefined,
   all: readonly StoredChannel[],
@@ -194,7 +197,7 @@ async function editEachChannel(
   }
 }
 
-async function start(session: Session, command: Command<'start'>, all: readonly StoredChannel[]): Promise<void> {
+async function start(session: ReplicaSession, command: Command<'start'>, all: readonly StoredChannel[]): Promise<void> {
   const { storage, globals } = session.server;
   const selected = all.filter(({ channel }) => channel.source.SOURCE_HOST !== '');
   if (selected.length === 0) throw sqlErrors.badSlave();
@@ -228,7 +231,9 @@ async function start(session: Session, command: Command<'start'>, all: readonly 
 }
 
 /** Without a binlog, only the channel skips gtid_purged and the transactions committed under GTID_NEXT. */
-async function executedGtidsWithoutBinlog({ server: { binlog, globals, gtidClaims } }: Session): Promise<GtidSet> {
+async function executedGtidsWithoutBinlog({
+  server: { binlog, globals, gtidClaims },
+}: SessionWith<'binlog' | 'gtidClaims'>): Promise<GtidSet> {
   if (binlog !== undefined && binlog.written.file !== '') return GtidSet.empty;
   const purged = globals.text('gtid_purged').replace(/^\s*\+/, '');
   return gtidsOf(purged).union(await gtidClaims.all());
@@ -301,7 +306,7 @@ async function reset(session: Session, { all }: Command<'reset'>, selected: read
 }
 
 /** RESET BINARY LOGS AND GTIDS also clears the GTIDs that the channels have applied. Throws 3081 if one is running. */
-export async function forgetAppliedGtids({ server }: Session): Promise<void> {
+export async function forgetAppliedGtids({ server }: SessionWith<'gtidClaims'>): Promise<void> {
   const { storage } = server;
   const all = await readChannels(storage.snapshot(await storage.currentTs()));
   const applied = all.filter(({ progress }) => progress.gtids !== '');

@@ -19,7 +19,7 @@ import {
   SYSTEM_GROUP,
   withOptions,
 } from '../resource-groups/resource-group.ts';
-import type { Session } from '../state/session.ts';
+import type { Session, SessionWith } from '../state/session.ts';
 import { type CommandResult, type Commands, handlerOf } from './command.ts';
 import { addNote, resultColumn, textColumn } from './rows.ts';
 
@@ -27,10 +27,10 @@ export const RESOURCE_GROUP_COMMANDS = {
   'resource-group': handlerOf(runResourceGroup),
   'set-resource-group': handlerOf(setResourceGroup),
   'query-watch': handlerOf(runQueryWatch),
-} satisfies Commands;
+} satisfies Commands<SessionWith<'processes' | 'resources' | 'settings'>>;
 
 async function runResourceGroup(
-  session: Session,
+  session: SessionWith<'resources' | 'settings'>,
   { action, name, conditional, options }: ResourceGroupStatement,
 ): Promise<void> {
   const { resources, env } = session.server;
@@ -52,7 +52,7 @@ async function runResourceGroup(
 }
 
 /** Throws 3651 and 3657. */
-export function requireGroup(session: Session, name: string): ResourceGroup {
+export function requireGroup(session: SessionWith<'resources'>, name: string): ResourceGroup {
   const group = session.server.resources.groups.find(name);
   if (group === undefined) throw sqlErrors.resourceGroupNotExists(name);
   if (!group.isEnabled) throw sqlErrors.resourceGroupDisabled(name);
@@ -60,14 +60,14 @@ export function requireGroup(session: Session, name: string): ResourceGroup {
 }
 
 /** SHOW CREATE RESOURCE GROUP. */
-export function showCreateGroup(session: Session, name: string): CommandResult {
+export function showCreateGroup(session: SessionWith<'resources'>, name: string): CommandResult {
   const group = session.server.resources.groups.find(name);
   if (group === undefined) throw sqlErrors.resourceGroupNotExists(name);
   const columns = [textColumn('Resource_Group', 64), textColumn('Create Resource Group', 1024)];
   return { columns, rows: [[group.name, createGroupText(group)]] };
 }
 
-function setResourceGroup(session: Session, { name, threads }: SetResourceGroup): void {
+function setResourceGroup(session: SessionWith<'processes' | 'resources'>, { name, threads }: SetResourceGroup): void {
   requireGroup(session, name.name);
   const { processes } = session.server;
   const targets = threads.length === 0 ? [session.process] : threads.map((id) => processes.find(id));
@@ -86,7 +86,10 @@ const WATCH_KINDS_BY_NAME: ReadonlyMap<string, RunawayWatch['watch']> = new Map(
   ['PLAN DIGEST', 'PLAN'],
 ]);
 
-async function runQueryWatch(session: Session, statement: QueryWatchStatement): Promise<CommandResult | undefined> {
+async function runQueryWatch(
+  session: SessionWith<'resources' | 'settings'>,
+  statement: QueryWatchStatement,
+): Promise<CommandResult | undefined> {
   const { resources, env } = session.server;
   if (statement.action === 'remove') {
     if (!(await resources.groups.unwatch(statement.id))) throw sqlErrors.wrongResourceGroupOption('QUERY WATCH REMOVE');

@@ -14,7 +14,7 @@ import { requireServerFiles, type ServerFiles } from '../../execution/files/serv
 import { requireCharset } from '../../planning/binder/column-type.ts';
 import type { ResultWriter } from '../../protocol/mysql/session-port.ts';
 import type { ResultColumn } from '../../statement/result.ts';
-import type { ResultDestination, Session } from '../state/session.ts';
+import type { ResultDestination, Session, SessionWith } from '../state/session.ts';
 
 type IntoFile = Exclude<IntoClause, { readonly kind: 'variables' }>;
 /** Formats a batch as binary strings for the file. */
@@ -23,7 +23,7 @@ type FileOutputFactory = (columns: readonly ResultColumn[]) => FileOutput;
 
 /** Throws 1083, 1115, 1290, 1086, 1, 3, and 1172 for a third row of a dump. */
 export async function selectIntoFile(
-  session: Session,
+  session: SessionWith<'files'>,
   query: QueryExpression,
   into: IntoFile,
   run: (answer: ResultDestination) => ValueOrPromise<void>,

@@ -7,7 +7,7 @@ import type { ValueOrPromise } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import type { QueryExpression, Statement } from '../../../parser/index.ts';
 import { CapturingWriter } from '../state/capture.ts';
-import type { ResultDestination, Session } from '../state/session.ts';
+import type { ResultDestination, SessionWith } from '../state/session.ts';
 import { userVariableOf } from '../variables/typed-variable.ts';
 import { addWarning } from './rows.ts';
 import { selectIntoFile } from './select-into-file.ts';
@@ -23,7 +23,7 @@ export function hasInto(statement: Statement): statement is QueryInto {
  * a warning.
  */
 export async function selectInto(
-  session: Session,
+  session: SessionWith<'files'>,
   query: QueryInto,
   run: (answer: ResultDestination) => ValueOrPromise<void>,
   answer: ResultDestination,

@@ -3,12 +3,12 @@
 import { sqlErrors } from '../../../engine/index.ts';
 import type { SetConfig } from '../../../parser/index.ts';
 import { withoutSectionPrefix } from '../cluster/scheduling-names.ts';
-import type { Session } from '../state/session.ts';
+import type { SessionWith } from '../state/session.ts';
 import { requestFromPd } from './placement.ts';
 
 /** Throws error 1105 for a setting that cannot be changed at run time, or one that PD rejects. */
 export async function runSetConfig(
-  session: Session,
+  session: SessionWith<'cluster'>,
   { target, name, value: given }: SetConfig,
   source: Buffer,
 ): Promise<void> {

@@ -18,7 +18,7 @@ import { areReadEngines } from '../../planning/plan/read-engines.ts';
 import { isClientCharset } from '../../protocol/mysql/messages/client-charset.ts';
 import { reportIgnored } from '../../statement/compatibility.ts';
 import { conflictsWithFixedSetting } from '../replication/binlog-variables.ts';
-import type { Session } from '../state/session.ts';
+import type { Session, SessionWith } from '../state/session.ts';
 import { snapshotTimestamp } from '../state/stale-reads.ts';
 import { GC_LIFE_TIME, gcLifeTimeValue, storeGcSetting } from '../variables/gc-settings.ts';
 import { ignoredSetting } from '../variables/ignored-variables.ts';
@@ -34,6 +34,11 @@ import { convertForVariable } from '../variables/variable-values.ts';
 import { addWarning } from './rows.ts';
 import { checkSecuritySetting } from './security-settings.ts';
 
+/** An assignment of a global variable reaches the services that store it or depend on it. */
+export type AssigningSession = SessionWith<
+  'accounts' | 'binlog' | 'clockHistory' | 'logSettings' | 'logs' | 'persisted' | 'sharedGlobals'
+>;
+
 /** Variables that have a session value which clients cannot set (error 1621). */
 const SESSION_READ_ONLY: ReadonlySet<string> = new Set([
   'max_allowed_packet',
@@ -45,7 +50,7 @@ const ENGINES: ReadonlySet<string> = new Set(['innodb', 'shoal', 'myisam', 'memo
 
 /** Throws errors 1193, 1228, 1229, 1238 and 1621, and the errors of `checked`. */
 export async function assignSystemVariable(
-  session: Session,
+  session: AssigningSession,
   scope: VariableScope | undefined,
   name: string,
   value: Datum,
@@ -64,7 +69,7 @@ export type Assignment = () => Promise<void>;
 
 /** SET x = expression. */
 export function expressionAssignment(
-  session: Session,
+  session: AssigningSession,
   scope: VariableScope | undefined,
   name: string,
   value: TypedValue,
@@ -74,7 +79,11 @@ export function expressionAssignment(
 }
 
 /** SET x = DEFAULT. A session variable gets the global value, and a global variable the built-in default. */
-export function defaultAssignment(session: Session, scope: VariableScope | undefined, name: string): Assignment {
+export function defaultAssignment(
+  session: AssigningSession,
+  scope: VariableScope | undefined,
+  name: string,
+): Assignment {
   const target = requireSettable(scope ?? 'session', name);
   const { definition } = target;
   const { globals } = session.server;
@@ -85,7 +94,7 @@ export function defaultAssignment(session: Session, scope: VariableScope | undef
 }
 
 /** Returns the assignment. A value that would have no effect is reported now, before anything is assigned. */
-function prepareAssignment(session: Session, target: SetTarget, value: Datum): Assignment {
+function prepareAssignment(session: AssigningSession, target: SetTarget, value: Datum): Assignment {
   const { definition } = target;
   if (conflictsWithFixedSetting(session.server.binlog, definition.name, value)) {
     reportIgnored(session.state, { what: definition.name, instead: 'the binary log always has whole rows and GTIDs' });
@@ -127,7 +136,7 @@ export function convertAssignedValue(session: Session, target: SetTarget, given:
   if (name === GC_LIFE_TIME) return gcLifeTimeValue(given.value, (warning) => session.state.warn(warning));
   if (name === TTL_WINDOW_START || name === TTL_WINDOW_END)
     return windowBoundValue(name, given.value, session.state.timeZone.offsetSecondsAt(session.env.clock.nowMicros()));
-  if (name === 'gtid_next') return session.gtidNext.set(String(given.value ?? 'NULL'), session);
+  if (name === 'gtid_next') return session.gtidNext.set(String(given.value ?? 'NULL'));
   if (name === 'lc_time_names' || name === 'lc_messages') return localeName(given.value);
   if (name.startsWith('collation_') || name === 'default_collation_for_utf8mb4')
     return collationName(definition, given.value);
@@ -188,7 +197,11 @@ function charsetAlias(value: Datum): string {
   return name === 'utf8' ? 'utf8mb3' : name;
 }
 
-async function storeVariableValue(session: Session, { scope, definition }: SetTarget, value: Datum): Promise<void> {
+async function storeVariableValue(
+  session: AssigningSession,
+  { scope, definition }: SetTarget,
+  value: Datum,
+): Promise<void> {
   if (scope === 'session') return storeInSession(session, definition, value);
   checkLogSetting(session, definition.name, value);
   checkSecuritySetting(session, definition.name, value);
@@ -202,7 +215,7 @@ async function storeVariableValue(session: Session, { scope, definition }: SetTa
 }
 
 function assignGlobals(
-  { server, process }: Session,
+  { server, process }: SessionWith<'sharedGlobals'>,
   values: readonly (readonly [string, Datum])[],
   persist: TransactionWriter | undefined,
 ): Promise<void> {
@@ -213,7 +226,7 @@ function assignGlobals(
  * Validates log settings. Audit settings require AUDIT_ADMIN, so that audited users cannot change them. Throws errors
  * 1227 and 1231.
  */
-function checkLogSetting({ access, server }: Session, name: string, value: Datum): void {
+function checkLogSetting({ access, server }: SessionWith<'logs'>, name: string, value: Datum): void {
   if (name.startsWith('audit_log_') && !access.hasGlobalPrivilege('AUDIT_ADMIN')) {
     throw sqlErrors.specificAccessDenied('AUDIT_ADMIN');
   }
@@ -230,7 +243,11 @@ const UNSETTABLE_IN_TRANSACTION: ReadonlyMap<string, () => SqlError> = new Map([
   ['binlog_row_value_options', () => sqlErrors.notSettableInTransaction('binlog_row_value_options')],
 ]);
 
-async function storeInSession(session: Session, definition: VariableDefinition, value: Datum): Promise<void> {
+async function storeInSession(
+  session: SessionWith<'clockHistory'>,
+  definition: VariableDefinition,
+  value: Datum,
+): Promise<void> {
   const { state } = session;
   const { name } = definition;
   const refusal = UNSETTABLE_IN_TRANSACTION.get(name);
@@ -247,7 +264,7 @@ async function storeInSession(session: Session, definition: VariableDefinition, 
   setLinkedVariables(session, name, value);
   state.refresh();
   state.tracker.noteVariable(name);
-  if (name === 'gtid_next') await session.gtidNext.acquire(session);
+  if (name === 'gtid_next') await session.gtidNext.acquire();
 }
 
 /** Keeps each character set variable consistent with its collation variable. */

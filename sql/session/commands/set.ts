@@ -5,16 +5,17 @@ import type { Expression, SetAssignment, SetStatement } from '../../../parser/in
 import type { Session } from '../state/session.ts';
 import { userVariableOf } from '../variables/typed-variable.ts';
 import { literalValue } from './literal-value.ts';
+import type { AssigningSession } from './set-variable.ts';
 import { type Assignment, assignSystemVariable, defaultAssignment, expressionAssignment } from './set-variable.ts';
 
 /** All values are computed and checked before the first is assigned: an error leaves everything as it was. */
-export async function runSet(session: Session, statement: SetStatement, source: Buffer): Promise<void> {
+export async function runSet(session: AssigningSession, statement: SetStatement, source: Buffer): Promise<void> {
   const assignments: Assignment[] = [];
   for (const each of statement.assignments) assignments.push(await assignmentOf(session, each, source));
   for (const assign of assignments) await assign();
 }
 
-async function assignmentOf(session: Session, assignment: SetAssignment, source: Buffer): Promise<Assignment> {
+async function assignmentOf(session: AssigningSession, assignment: SetAssignment, source: Buffer): Promise<Assignment> {
   switch (assignment.kind) {
     case 'user-variable': {
       const { name, value: given } = assignment;
@@ -52,7 +53,11 @@ async function evaluateSetExpression(session: Session, expression: Expression, s
   return session.statements.evaluate(source.subarray(expression.start, expression.end));
 }
 
-function setNamesAssignment(session: Session, given: string | undefined, collation: string | undefined): Assignment {
+function setNamesAssignment(
+  session: AssigningSession,
+  given: string | undefined,
+  collation: string | undefined,
+): Assignment {
   const charset = charsetOf(session, given);
   const ofUtf8mb4 = String(session.state.variables.getByName('default_collation_for_utf8mb4'));
   const usual = findCollation(ofUtf8mb4)?.charset === charset.name ? ofUtf8mb4 : charset.defaultCollation;
@@ -92,7 +97,7 @@ const OBSOLETE_CHARSET_ALIASES: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** SET CHARACTER SET: like NAMES, but the connection takes the database's character set. */
-function charsetAssignment(session: Session, given: string | undefined): Assignment {
+function charsetAssignment(session: AssigningSession, given: string | undefined): Assignment {
   const charset = charsetOf(session, given, OBSOLETE_CHARSET_ALIASES);
   return async () => {
     session.state.clientCollation = charset.defaultCollation;

@@ -17,7 +17,7 @@ import {
 } from '../../../engine/index.ts';
 import type { Expression, SplitStatement } from '../../../parser/index.ts';
 import { tableCodec } from '../../schema/table/table-codec.ts';
-import type { Session } from '../state/session.ts';
+import type { Session, SessionWith } from '../state/session.ts';
 import { StatementEvaluation } from '../state/statement-evaluation.ts';
 import type { CommandResult } from './command.ts';
 import { withClusterView } from './placement.ts';
@@ -33,7 +33,11 @@ const SPLIT_RESULT_COLUMNS = [
 ];
 
 /** Throws error 8212 for an invalid range, and any error from evaluating the values. */
-export async function runSplit(session: Session, statement: SplitStatement, source: Buffer): Promise<CommandResult> {
+export async function runSplit(
+  session: SessionWith<'cluster'>,
+  statement: SplitStatement,
+  source: Buffer,
+): Promise<CommandResult> {
   if (statement.partitions.length > 0) throw sqlErrors.notSupportedYet('PARTITION');
   const table = tableOf(session, statement.table);
   if (table.partitioning !== undefined) throw sqlErrors.notSupportedYet('SPLIT of a table with partitions');

@@ -13,13 +13,14 @@ import {
 import { TransactionError } from '../../../tikv-lite/index.ts';
 import { putBinlogMetadata } from '../../schema/catalog/binlog-records.ts';
 import type { IsolationLevel } from '../../statement/isolation-level.ts';
-import type { ResultDestination, Session } from '../state/session.ts';
+import type { ResultDestination, Session, SessionWith } from '../state/session.ts';
 import { timestampOf } from '../state/stale-reads.ts';
 import { transactionFailure } from '../state/transaction-errors.ts';
 import { readOnlyServerError } from '../variables/read-only.ts';
 import { requireVariable } from '../variables/variable-definition.ts';
 import { type Commands, handlerOf } from './command.ts';
 import { addWarning } from './rows.ts';
+import type { AssigningSession } from './set-variable.ts';
 import { assignSystemVariable, reportIgnoredSetting } from './set-variable.ts';
 
 export const TRANSACTION_COMMANDS = {
@@ -30,13 +31,13 @@ export const TRANSACTION_COMMANDS = {
   'rollback-to-savepoint': runSavepoint,
   'release-savepoint': runSavepoint,
   'set-transaction': handlerOf(setTransaction),
-} satisfies Commands;
+} satisfies Commands<AssigningSession>;
 
 /** MySQL's storage engine error code for an unsupported operation. */
 const HA_ERR_UNSUPPORTED = 138;
 
 function startTransaction(
-  session: Session,
+  session: SessionWith<'clockHistory'>,
   statement: StartTransaction,
   answer: ResultDestination,
   source: Buffer,
@@ -65,7 +66,7 @@ function warnOfIgnoredSnapshot(session: Session): void {
 
 /** START TRANSACTION READ ONLY AS OF TIMESTAMP, in which all reads are stale reads at that time. */
 async function startStaleRead(
-  session: Session,
+  session: SessionWith<'clockHistory'>,
   time: Expression,
   source: Buffer,
   answer: ResultDestination,
@@ -155,7 +156,7 @@ function runSavepoint(
 }
 
 /** Without a scope, SET TRANSACTION applies to the next transaction only. With one, it sets the system variables. */
-async function setTransaction(session: Session, statement: SetTransaction, source: Buffer): Promise<void> {
+async function setTransaction(session: AssigningSession, statement: SetTransaction, source: Buffer): Promise<void> {
   if (statement.asOf !== undefined && statement.scope !== undefined)
     throw sqlErrors.invalidAsOf('it applies only to the next transaction; set tidb_snapshot for the whole session');
   const ts =

@@ -1,7 +1,9 @@
 /** TRUNCATE TABLE on performance_schema summary tables, `mysql.slow_log` and `mysql.general_log`. */
 
 import type { Statement } from '../../../parser/index.ts';
-import type { Session } from '../state/session.ts';
+import type { SessionWith } from '../state/session.ts';
+
+type SummarySession = SessionWith<'activities' | 'logs' | 'processes' | 'status' | 'summaries'>;
 
 const SCHEMA = 'performance_schema';
 const DIGESTS = 'events_statements_summary_by_digest';
@@ -10,7 +12,7 @@ const STATEMENT_SUMMARY_TABLES = /^events_statements_summary_\w+_by_event_name$/
 const SUMMARY_TABLES = /^(events|file|memory|objects|socket|table)_\w*(summary|history)\w*$/;
 
 /** Returns false if the statement is not a TRUNCATE of one of these tables. */
-export function tryTruncateSummary(session: Session, statement: Statement): boolean | Promise<void> {
+export function tryTruncateSummary(session: SummarySession, statement: Statement): boolean | Promise<void> {
   if (statement.kind !== 'truncate-table') return false;
   const { schema, name } = statement.table;
   const [database, table] = [(schema?.name ?? session.state.database)?.toLowerCase(), name.name.toLowerCase()];

@@ -10,7 +10,7 @@ import type { XaStatement } from '../../../parser/index.ts';
 import type { Transaction } from '../../../tikv-lite/index.ts';
 import { putBinlogMetadata, type XaMetadataRecord } from '../../schema/catalog/binlog-records.ts';
 import { isSameXid, type Xid } from '../../schema/catalog/xa-records.ts';
-import type { Session } from '../state/session.ts';
+import type { Session, SessionWith } from '../state/session.ts';
 import { loggingTransactionLimits, logRolledBackXa, logsRolledBackXa } from '../state/xa-rollback.ts';
 import type { XaBranch, XaDecision } from '../state/xa-transactions.ts';
 import type { CommandResult } from './command.ts';
@@ -30,7 +30,10 @@ const RECOVER_COLUMNS = [
 /** The length of two XID parts in hexadecimal, with `0x`. */
 const DATA_LENGTH = 258;
 
-export async function runXa(session: Session, statement: XaStatement): Promise<CommandResult | undefined> {
+export async function runXa(
+  session: SessionWith<'branches' | 'logSettings'>,
+  statement: XaStatement,
+): Promise<CommandResult | undefined> {
   const { xid, action, option } = statement;
   if (action === 'recover') return recover(await session.server.branches.recover(), option === 'convert xid');
   if (xid === undefined) throw sqlErrors.xaerInval();
@@ -41,7 +44,7 @@ export async function runXa(session: Session, statement: XaStatement): Promise<C
   return undefined;
 }
 
-async function runXaStart(session: Session, xid: Xid, option: XaStatement['option']): Promise<void> {
+async function runXaStart(session: SessionWith<'branches'>, xid: Xid, option: XaStatement['option']): Promise<void> {
   const { branch } = session.xa;
   if (option === 'resume' && branch?.phase === 'idle') {
     if (!isSameXid(branch.xid, xid)) throw sqlErrors.xaerNota();
@@ -72,7 +75,7 @@ function runXaEnd(session: Session, xid: Xid, option: XaStatement['option']): vo
   if (isRolledBack) throw sqlErrors.xaRbdeadlock();
 }
 
-async function prepare(session: Session, xid: Xid): Promise<void> {
+async function prepare(session: SessionWith<'branches'>, xid: Xid): Promise<void> {
   const { server, transaction, xa } = session;
   const { branch } = xa;
   if (branch?.phase !== 'idle') throw xa.wrongStateError();
@@ -94,7 +97,7 @@ async function prepare(session: Session, xid: Xid): Promise<void> {
   else xa.detach();
 }
 
-async function prepareDurably({ server, planner, xa }: Session, branch: XaBranch): Promise<void> {
+async function prepareDurably({ server, planner, xa }: SessionWith<'branches'>, branch: XaBranch): Promise<void> {
   const { transaction } = branch;
   branch.phase = 'preparing';
   try {
@@ -112,7 +115,11 @@ async function prepareDurably({ server, planner, xa }: Session, branch: XaBranch
 }
 
 /** XA COMMIT and XA ROLLBACK. */
-async function commitOrRollbackXa(session: Session, { action, option }: XaStatement, xid: Xid): Promise<void> {
+async function commitOrRollbackXa(
+  session: SessionWith<'branches' | 'logSettings'>,
+  { action, option }: XaStatement,
+  xid: Xid,
+): Promise<void> {
   const { server, transaction, xa } = session;
   const own = xa.branch;
   const isCommit = action === 'commit';
@@ -140,7 +147,12 @@ function mayCommitOrRollback({ phase }: XaBranch, isCommit: boolean, option: XaS
   return phase === 'rollback only' || (phase === 'idle' && (!isCommit || option === 'one phase'));
 }
 
-async function finishDurable(session: Session, xid: Xid, isCommit: boolean, own: XaBranch | undefined): Promise<void> {
+async function finishDurable(
+  session: SessionWith<'branches' | 'logSettings'>,
+  xid: Xid,
+  isCommit: boolean,
+  own: XaBranch | undefined,
+): Promise<void> {
   const { server, transaction, xa } = session;
   let isLogged = false;
   const rolledBack = isCommit ? undefined : rollbackMetadataOf(session, xid);
@@ -163,27 +175,27 @@ async function finishDurable(session: Session, xid: Xid, isCommit: boolean, own:
 }
 
 /** Commits a transaction that has no locks in the store yet. */
-async function commitInOnePhase(session: Session, xid: Xid): Promise<void> {
+async function commitInOnePhase(session: SessionWith<'logSettings'>, xid: Xid): Promise<void> {
   const note = binlogMetadataOf(session, xid, { isOnePhase: true });
   const { transactionWithWrites: written } = session.transaction;
   if (note !== undefined && written !== undefined) putBinlogMetadata(written, 0, note);
   await session.transaction.commit();
 }
 
-function rollbackMetadataOf(session: Session, xid: Xid): XaMetadataRecord | undefined {
+function rollbackMetadataOf(session: SessionWith<'logSettings'>, xid: Xid): XaMetadataRecord | undefined {
   return logsRolledBackXa(session.server)
     ? binlogMetadataOf(session, xid, { isOnePhase: false, isRolledBack: true })
     : undefined;
 }
 
 /** Returns whether the binlog format logs XA transactions and CREATE TABLE … SELECT exactly as MySQL does. */
-export function hasExactBinlog({ server }: Session): boolean {
+export function hasExactBinlog({ server }: SessionWith<'logSettings'>): boolean {
   return formatHas(server.logSettings?.kinds.eventFormat, 'mysql-events');
 }
 
 /** Returns the binlog metadata record for the XA transaction, or undefined if it is not logged. */
 function binlogMetadataOf(
-  session: Session,
+  session: SessionWith<'logSettings'>,
   xid: Xid,
   how: Pick<XaMetadataRecord, 'isOnePhase' | 'isRolledBack'>,
 ): XaMetadataRecord | undefined {

@@ -9,9 +9,11 @@ import type { DumpCommand, ReplicaRegistration } from '../../protocol/mysql/sess
 import type { BinaryLog, DumpClient, DumpRequest, LogPosition } from '../../statement/binary-log.ts';
 import type { PrivilegeRequirement } from '../../statement/required-privileges.ts';
 import { BinlogDumpReader } from '../replication/binlog-reader.ts';
-import type { Session } from '../state/session.ts';
+import type { Session, SessionWith } from '../state/session.ts';
 import { snapshotTimestamp } from '../state/stale-reads.ts';
 import { statementFilterOf } from './replica-selection.ts';
+
+type DumpSession = SessionWith<'binlog' | 'clockHistory' | 'gateways' | 'logSettings' | 'replicas'>;
 
 const REGISTER_PRIVILEGES: readonly PrivilegeRequirement[] = [
   { kind: 'everywhere', privileges: ['REPLICATION SLAVE'] },
@@ -50,7 +52,7 @@ function heartbeatMs(session: Session): number {
  * and `@` alone means the end of the binlog. Throws error 1236 for an invalid time or one before the oldest file.
  */
 async function startPositionOf(
-  session: Session,
+  session: SessionWith<'clockHistory'>,
   binlog: BinaryLog,
   { file, position }: DumpCommand,
 ): Promise<LogPosition> {
@@ -68,12 +70,12 @@ async function startPositionOf(
   throw sqlErrors.sourceFatalErrorReadingBinlog(`The binary log does not reach back to ${file.slice(1)}`);
 }
 
-export function registerReplica(session: Session, replica: ReplicaRegistration): void {
+export function registerReplica(session: SessionWith<'replicas'>, replica: ReplicaRegistration): void {
   session.access.check(REGISTER_PRIVILEGES);
   session.server.replicas.register(session.process.connectionId, { ...replica, uuid: uuidOf(session) });
 }
 
-export async function dumpLog(session: Session, command: DumpCommand, open: () => DumpClient): Promise<void> {
+export async function dumpLog(session: DumpSession, command: DumpCommand, open: () => DumpClient): Promise<void> {
   session.access.check(DUMP_PRIVILEGES);
   const { binlog, replicas, gateways, globals, logSettings } = session.server;
   const client = open();

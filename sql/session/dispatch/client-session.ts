@@ -28,7 +28,7 @@ import type { ProcessCommand } from '../monitoring/process-list.ts';
 import { summaryOf } from '../plan-cache/prepared-statements.ts';
 import { toUtf8 } from '../state/client-text.ts';
 import type { ServerContext } from '../state/server-context.ts';
-import { Session } from '../state/session.ts';
+import { type FullSession, Session } from '../state/session.ts';
 import { recordFailure } from '../state/transaction-errors.ts';
 import { dumpLog, registerReplica } from './binlog-dump.ts';
 import { exportState, holdsTransactionOrLock, LoginState } from './session-reuse.ts';
@@ -36,14 +36,14 @@ import { StatementDispatcher } from './statement-dispatcher.ts';
 
 export class ClientSession implements ReusableSession {
   readonly connectionId: number;
-  readonly session: Session;
+  readonly session: FullSession;
   readonly counters: StatusCounters;
   readonly #dispatcher: StatementDispatcher;
   #loginState: LoginState | undefined;
 
   constructor(server: ServerContext, connection: Pick<Session, 'identity' | 'control' | 'login'>) {
     this.connectionId = connection.identity.connectionId;
-    this.session = new Session(server, connection, (session) => ({
+    this.session = Session.open(server, connection, (session) => ({
       statements: new StatementDispatcher(session),
       programs: new SessionPrograms(session),
     }));

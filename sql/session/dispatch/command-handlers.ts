@@ -28,13 +28,13 @@ import { runDescribe, runShow } from '../commands/show/show.ts';
 import { runSplit } from '../commands/split.ts';
 import { TRANSACTION_COMMANDS } from '../commands/transactions.ts';
 import { runXa } from '../commands/xa.ts';
-import type { ResultDestination, Session } from '../state/session.ts';
+import type { FullSession, ResultDestination, Session } from '../state/session.ts';
 
 function notSupported(_session: Session, { kind }: Statement): never {
   throw sqlErrors.notSupportedYet(kind.toUpperCase());
 }
 
-const HANDLERS: Required<Commands> = {
+const HANDLERS: Required<Commands<FullSession>> = {
   ...TRANSACTION_COMMANDS,
   ...LOCK_COMMANDS,
   ...SESSION_COMMANDS,
@@ -66,10 +66,15 @@ const HANDLERS: Required<Commands> = {
 };
 
 export function runCommand(
-  session: Session,
+  session: FullSession,
   statement: Statement,
   source: Buffer,
   answer: ResultDestination,
 ): ValueOrPromise<void> {
-  return (HANDLERS[statement.kind as CommandKind] as Handler<Statement>)(session, statement, answer, source);
+  return (HANDLERS[statement.kind as CommandKind] as Handler<Statement, FullSession>)(
+    session,
+    statement,
+    answer,
+    source,
+  );
 }

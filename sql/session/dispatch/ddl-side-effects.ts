@@ -3,12 +3,12 @@
 import { chain, type ValueOrPromise } from '../../../base/index.ts';
 import type { Statement } from '../../../parser/index.ts';
 import { noteMissingDefiner } from '../commands/accounts/definer-accounts.ts';
-import type { Session } from '../state/session.ts';
+import type { SessionWith } from '../state/session.ts';
 import { withCreatorGrants, withRevokedGrants } from './routine-grants.ts';
 
 /** `run` executes the statement's plan. */
 export function withDdlSideEffects(
-  session: Session,
+  session: SessionWith<'accounts'>,
   statement: Statement,
   run: () => ValueOrPromise<void>,
 ): ValueOrPromise<void> {

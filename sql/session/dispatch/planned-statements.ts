@@ -27,13 +27,27 @@ import { CapturingWriter } from '../state/capture.ts';
 import { hasByteAtLeast } from '../state/client-text.ts';
 import { MAX_REPLANS } from '../state/limits.ts';
 import type { PlanRunner } from '../state/plan-runner.ts';
-import type { ResultDestination, Session } from '../state/session.ts';
+import type { ResultDestination, SessionWith } from '../state/session.ts';
 import { hasAsOfClause, historicalReadOf, sourceTimestamp } from '../state/stale-reads.ts';
 import { hasIgnoreModifier, isLong, statementKindOf } from '../state/statement-kinds.ts';
 import { timeZoneOf } from '../variables/time-zone.ts';
 import { requireVariable } from '../variables/variable-definition.ts';
 import { withDdlSideEffects } from './ddl-side-effects.ts';
 import { isInSystemDump } from './system-table-dump.ts';
+
+type PlanningSession = SessionWith<
+  | 'accounts'
+  | 'clockHistory'
+  | 'deadlocks'
+  | 'files'
+  | 'normalizer'
+  | 'offload'
+  | 'planCacheCounts'
+  | 'runningStatementMemory'
+  | 'settings'
+  | 'status'
+  | 'summaries'
+>;
 
 const TYPE_CONVERSIONS = requireVariable('replica_type_conversions');
 
@@ -44,12 +58,12 @@ type ParseAndRun = (text: Buffer, writer: ResultWriter) => ValueOrPromise<void>;
 type TextOrigin = 'client' | 'server';
 
 export class PlannedStatements {
-  readonly #session: Session;
+  readonly #session: PlanningSession;
   readonly #runner: PlanRunner;
   /** The number of times that the current command was replanned after a schema change. */
   #replanCount = 0;
 
-  constructor(session: Session) {
+  constructor(session: PlanningSession) {
     this.#session = session;
     this.#runner = session.planRunner;
   }

@@ -9,7 +9,7 @@ import { addGrant, routineObjectName } from '../../schema/privilege/grants.ts';
 import { qualifiedTable } from '../../schema/privilege/read-tables.ts';
 import type { ProgramInfo } from '../../statement/program-info.ts';
 import type { RoutineName } from '../../statement/required-privileges.ts';
-import type { Session } from '../state/session.ts';
+import type { Session, SessionWith } from '../state/session.ts';
 
 const CREATOR_PRIVILEGES = ['EXECUTE', 'ALTER ROUTINE'];
 
@@ -21,7 +21,7 @@ function routineOf({ state }: Session, { type, name }: CreateProgram | DropProgr
 
 /** Runs CREATE PROCEDURE or CREATE FUNCTION with `create`, then grants the creator EXECUTE and ALTER ROUTINE on it. */
 export async function withCreatorGrants(
-  session: Session,
+  session: SessionWith<'accounts'>,
   statement: CreateProgram,
   create: () => unknown,
 ): Promise<void> {
@@ -46,7 +46,11 @@ export async function withCreatorGrants(
 }
 
 /** Runs DROP with `drop`, then revokes all grants on the routine, so that a new one of the same name does not inherit them. */
-export async function withRevokedGrants(session: Session, statement: DropProgram, drop: () => unknown): Promise<void> {
+export async function withRevokedGrants(
+  session: SessionWith<'accounts'>,
+  statement: DropProgram,
+  drop: () => unknown,
+): Promise<void> {
   const routine = routineOf(session, statement);
   const before = routine && session.planner.schema().program(routine.type, routine.database, routine.name);
   await drop();

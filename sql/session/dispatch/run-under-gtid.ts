@@ -7,11 +7,13 @@ import { binlogMetadataKey, encodeBinlogMetadata } from '../../schema/catalog/bi
 import { traitsOf } from '../../statement/traits.ts';
 import { endsPreparedTransaction, hasExactBinlog } from '../commands/xa.ts';
 import { lockGtid, unlockGtid } from '../state/gtid-lock.ts';
-import type { ResultDestination, Session } from '../state/session.ts';
+import type { ResultDestination, Session, SessionWith } from '../state/session.ts';
+
+type GtidSession = SessionWith<'binlog' | 'logSettings' | 'userLocks'>;
 
 /** Runs a statement while GTID_NEXT is a GTID. */
 export async function runUnderGtid(
-  session: Session,
+  session: GtidSession,
   statement: Statement,
   answer: ResultDestination,
   run: () => ValueOrPromise<void>,
@@ -19,12 +21,12 @@ export async function runUnderGtid(
   try {
     await runOrSkip(session, statement, answer, run);
   } finally {
-    await session.gtidNext.unlockIfEnded(session);
+    await session.gtidNext.unlockIfEnded();
   }
 }
 
 async function runOrSkip(
-  session: Session,
+  session: GtidSession,
   statement: Statement,
   answer: ResultDestination,
   run: () => ValueOrPromise<void>,
@@ -35,7 +37,7 @@ async function runOrSkip(
   if (logged === 'never') return run();
   if (logged === 'rows') return applyOrSkip(session, statement, answer, run);
   return withGtidLocked(session, async () => {
-    await session.gtidNext.skipIfExecuted(session);
+    await session.gtidNext.skipIfExecuted();
     await applyOrSkip(session, statement, answer, run);
   });
 }
@@ -44,7 +46,7 @@ async function runOrSkip(
  * DDL and XA take several storage transactions, so none of them can claim the GTID. They exclude other sessions with a
  * cluster-wide lock, and store the claim afterwards. After a crash in between, the GTID is known from the binlog.
  */
-async function withGtidLocked(session: Session, run: () => Promise<void>): Promise<void> {
+async function withGtidLocked(session: SessionWith<'userLocks'>, run: () => Promise<void>): Promise<void> {
   const { gtidNext } = session;
   const gtid = gtidNext.ownedGtid;
   if (gtid === undefined || gtidNext.isLocked) return run();
@@ -82,7 +84,7 @@ async function applyOrSkip(
   // A statement that changed no rows leaves the GTID for the next statement.
   const isUnused = logged === 'rows' && transaction.committer.commits === commits && gtidNext.ownedGtid !== undefined;
   if (transaction.inTransaction || isUnused) return;
-  await gtidNext.noteExecuted(session);
+  await gtidNext.noteExecuted();
   gtidNext.end();
 }
 
@@ -93,7 +95,7 @@ async function applyOrSkip(
 async function undoIfOvertaken(session: Session): Promise<boolean> {
   const { gtidNext, programs, transaction, xa } = session;
   if (programs.running.length > 0 || xa.branch !== undefined) return false;
-  if (!(await gtidNext.skipIfExecuted(session).catch(recoverWith(() => false)))) return false;
+  if (!(await gtidNext.skipIfExecuted().catch(recoverWith(() => false)))) return false;
   const { inTransaction } = transaction;
   await transaction.rollback();
   if (inTransaction) await transaction.start({ snapshot: false });
@@ -101,7 +103,11 @@ async function undoIfOvertaken(session: Session): Promise<boolean> {
 }
 
 /** Ends a transaction under GTID_NEXT. As in MySQL, an empty transaction still logs its GTID. */
-async function endUnderGtid(session: Session, statement: Statement, run: () => ValueOrPromise<void>): Promise<void> {
+async function endUnderGtid(
+  session: SessionWith<'binlog' | 'logSettings'>,
+  statement: Statement,
+  run: () => ValueOrPromise<void>,
+): Promise<void> {
   const { transaction, gtidNext } = session;
   const isXa = statement.kind === 'xa';
   const ends = isXa ? statement.action !== 'start' && statement.action !== 'end' : transaction.inTransaction;
@@ -118,7 +124,7 @@ async function endUnderGtid(session: Session, statement: Statement, run: () => V
     const hasCommitted = transaction.committer.commits > commits;
     const isLogged = hasCommitted && (!wasPrepared || hasExactBinlog(session));
     if (isXa && statement.action === 'commit' && !isLogged) await commitEmptyTransaction(session);
-    if (ends && commitsHere) await gtidNext.noteExecuted(session);
+    if (ends && commitsHere) await gtidNext.noteExecuted();
   } finally {
     if (ends) gtidNext.end();
   }
@@ -133,7 +139,7 @@ async function recordGtidInTransaction(session: Session): Promise<void> {
   transaction.put(binlogMetadataKey({ startTs: transaction.startTs, order: 0 }, note), encodeBinlogMetadata(note));
 }
 
-async function commitEmptyTransaction(session: Session): Promise<void> {
+async function commitEmptyTransaction(session: SessionWith<'binlog'>): Promise<void> {
   if (session.gtidNext.ownedGtid === undefined || session.server.binlog === undefined) return;
   await session.transaction.start({ snapshot: false });
   await recordGtidInTransaction(session);

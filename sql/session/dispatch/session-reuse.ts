@@ -3,7 +3,7 @@
 import { canonicalInt, type Datum } from '../../../engine/index.ts';
 import type { PortableState } from '../../protocol/mysql/session-port.ts';
 import { Diagnostics } from '../../statement/diagnostics.ts';
-import type { Session } from '../state/session.ts';
+import type { Session, SessionWith } from '../state/session.ts';
 
 /** Lists the settings besides system variables that init_connect may also have changed. */
 function settingsOf({ state, process, login }: Session): readonly unknown[] {
@@ -21,7 +21,7 @@ function haveSameItems(a: readonly unknown[], b: readonly unknown[]): boolean {
   return a.length === b.length && a.every((item, at) => item === b[at]);
 }
 
-export function holdsTransactionOrLock(session: Session): boolean {
+export function holdsTransactionOrLock(session: SessionWith<'userLocks'>): boolean {
   const { transaction, locks, server, identity } = session;
   return (
     transaction.inTransaction ||
@@ -32,7 +32,7 @@ export function holdsTransactionOrLock(session: Session): boolean {
   );
 }
 
-function holdsResources(session: Session): boolean {
+function holdsResources(session: SessionWith<'userLocks'>): boolean {
   return (
     holdsTransactionOrLock(session) ||
     session.transaction.mode.next?.past !== undefined ||
@@ -43,7 +43,7 @@ function holdsResources(session: Session): boolean {
 }
 
 /** Both numbers only grow, so their sum changes whenever one does. */
-function loginGenerationOf({ server }: Session): number {
+function loginGenerationOf({ server }: SessionWith<'accounts'>): number {
   return server.accounts.generation + server.globals.generation;
 }
 
@@ -59,7 +59,7 @@ export function exportState({ state, transaction }: Session, maxWarnings: number
 
 /** The state of a session right after its login. */
 export class LoginState {
-  readonly #session: Session;
+  readonly #session: SessionWith<'accounts' | 'userLocks'>;
   readonly #settings: readonly unknown[];
   readonly #variables: readonly Datum[];
   /** A generation of the session's variables in which they had these values. It saves comparing hundreds of them. */
@@ -67,7 +67,7 @@ export class LoginState {
   readonly #portable: PortableState;
   readonly #generation: number;
 
-  constructor(session: Session) {
+  constructor(session: SessionWith<'accounts' | 'userLocks'>) {
     this.#session = session;
     this.#settings = settingsOf(session);
     this.#variables = [...session.state.variables.values];

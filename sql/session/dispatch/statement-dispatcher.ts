@@ -47,7 +47,7 @@ import { CapturingWriter } from '../state/capture.ts';
 import { unpreparedParseOptions } from '../state/client-text.ts';
 import { LONG_STATEMENT_BYTES } from '../state/limits.ts';
 import type { StatementRunner } from '../state/runners.ts';
-import type { ResultDestination, Session } from '../state/session.ts';
+import type { FullSession, ResultDestination } from '../state/session.ts';
 import { checkAllowedInStaleRead } from '../state/stale-reads.ts';
 import { hasEffectBeyondSession, isLong } from '../state/statement-kinds.ts';
 import { readOnlyServerError } from '../variables/read-only.ts';
@@ -76,10 +76,10 @@ export class StatementDispatcher implements StatementRunner {
   unbound: readonly BoundParameter[] = [];
   described: CatalogSnapshot | undefined;
   acceptsMultipleStatements = false;
-  readonly #session: Session;
+  readonly #session: FullSession;
   readonly #planned: PlannedStatements;
 
-  constructor(session: Session) {
+  constructor(session: FullSession) {
     this.#session = session;
     this.#planned = new PlannedStatements(session);
   }

@@ -20,7 +20,7 @@ import { addGrant, levelOf } from '../../schema/privilege/grants.ts';
 import { DEFAULT_ROLE, type DumpedStatement, GRANT_TABLES } from '../commands/accounts/dumped-accounts.ts';
 import { addWarning } from '../commands/rows.ts';
 import { CapturingWriter } from '../state/capture.ts';
-import type { Session } from '../state/session.ts';
+import type { FullSession, Session } from '../state/session.ts';
 import { runCommand } from './command-handlers.ts';
 
 /** Tables whose rows describe the old server itself, and that Shoal has its own contents for. */
@@ -49,14 +49,14 @@ const MAX_BUFFERED_GRANT_ENTRIES = 1_000_000;
 /** What a session has read of a dump so far. The grant tables come in alphabetical order, so most precede their accounts. */
 class SystemTableDumpLoader {
   columns: { readonly table: string; readonly names: readonly string[] } | undefined;
-  readonly #session: Session;
+  readonly #session: FullSession;
   readonly #satisfiedDependencies = new Set<string>();
   /** Statements by the first thing that they lack. */
   readonly #statementsByMissingDependency = new Map<string, DumpedStatement[]>();
   readonly #defaultRoles = new Map<string, string>();
   #retainedEntryCount = 0;
 
-  constructor(session: Session) {
+  constructor(session: FullSession) {
     this.#session = session;
   }
 
@@ -196,7 +196,7 @@ function bytesOf(value: Expression | undefined): Buffer | undefined {
 }
 
 async function loadRows(
-  session: Session,
+  session: FullSession,
   dump: SystemTableDumpLoader,
   { table, start, end }: Insert,
   text: Buffer,
@@ -221,7 +221,7 @@ async function loadRows(
 }
 
 /** Runs a statement for which `loadsSystemTable` is true. */
-export async function loadSystemTable(session: Session, statement: Statement, source: Buffer): Promise<void> {
+export async function loadSystemTable(session: FullSession, statement: Statement, source: Buffer): Promise<void> {
   session.access.check([{ kind: 'table', database: 'mysql', table: 'user', privileges: ['INSERT'] }]);
   const dump = dumps.get(session) ?? new SystemTableDumpLoader(session);
   dumps.set(session, dump);

@@ -5,16 +5,19 @@ import type { Statement } from '../../../parser/index.ts';
 import { type Account, accountName } from '../../schema/privilege/account-store.ts';
 import { type AccountUsage, DAY_MS } from '../../schema/privilege/account-usage.ts';
 import { traitsOf } from '../../statement/traits.ts';
-import type { ServerContext } from './server-context.ts';
+import type { CommonServices, ServerContext } from './server-context.ts';
 
-export function isPasswordExpired({ globals, env }: ServerContext, account: Account): boolean {
+export function isPasswordExpired({ globals, env }: CommonServices, account: Account): boolean {
   const days = account.policy?.lifetimeDays ?? globals.number('default_password_lifetime');
   const { passwordChangedMs = Number.POSITIVE_INFINITY } = account;
   return account.expired || (days > 0 && env.clock.nowMs() > passwordChangedMs + days * DAY_MS);
 }
 
 /** Checks the connection limits, for which idle sessions make room, and counts a new connection. Throws 1203 and 1226. */
-export function checkConnections({ globals, processes, usage }: ServerContext, account: Account): void {
+export function checkConnections(
+  { globals, processes, usage }: Pick<ServerContext, 'globals' | 'processes' | 'usage'>,
+  account: Account,
+): void {
   const own = account.limits?.max_user_connections ?? 0;
   const limit = own || globals.number('max_user_connections');
   const name = accountName(account.user, account.host);
@@ -34,7 +37,7 @@ export class AccountLimits {
   /** The password is expired. This stays true until the session sets a new one. */
   isExpired: boolean;
 
-  constructor(server: ServerContext, account: Account) {
+  constructor(server: CommonServices & Pick<ServerContext, 'usage'>, account: Account) {
     const { max_queries_per_hour: queries = 0, max_updates_per_hour: updates = 0 } = account.limits ?? {};
     this.#account = account;
     this.#usage = server.usage;

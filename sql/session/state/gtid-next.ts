@@ -7,7 +7,9 @@ import { automaticGtidTag, isTaggedSource, parseGtid, sqlErrors } from '../../..
 import type { Transaction } from '../../../tikv-lite/index.ts';
 import { requireVariable } from '../variables/variable-definition.ts';
 import { lockGtid, unlockGtid } from './gtid-lock.ts';
-import type { Session } from './session.ts';
+import type { SessionWith } from './session.ts';
+
+type GtidSession = SessionWith<'gtidClaims' | 'logSettings' | 'userLocks'>;
 
 const GTID_MODE = requireVariable('gtid_mode');
 
@@ -23,6 +25,11 @@ export class GtidNext {
   #isClaimed = false;
   /** The GTID whose lock the session has held since it set the variable. */
   #lockedGtid: string | undefined;
+  readonly #session: GtidSession;
+
+  constructor(session: GtidSession) {
+    this.#session = session;
+  }
 
   /** Whether GTID_NEXT names a GTID, so that statements need special handling. */
   get isExplicit(): boolean {
@@ -41,7 +48,8 @@ export class GtidNext {
   }
 
   /** Sets the variable and returns its normalized value. Throws errors 1766, 1774, 1782, 1790 and 6038. */
-  set(text: string, session: Session): string {
+  set(text: string): string {
+    const session = this.#session;
     if (session.transaction.inTransaction && !session.xa.isPrepared)
       throw sqlErrors.notSettableInTransaction('gtid_next');
     if (this.#state === 'owned') {
@@ -74,32 +82,32 @@ export class GtidNext {
   }
 
   /** As in MySQL, waits while another session owns the GTID that was just set. It is skipped if that session commits it. */
-  async acquire(session: Session): Promise<void> {
+  async acquire(): Promise<void> {
     try {
-      await this.unlockIfEnded(session);
-      if (this.#state !== 'owned' || (await this.skipIfExecuted(session))) return;
-      await lockGtid(session, this.#gtid);
+      await this.unlockIfEnded();
+      if (this.#state !== 'owned' || (await this.skipIfExecuted())) return;
+      await lockGtid(this.#session, this.#gtid);
       this.#lockedGtid = this.#gtid;
-      await this.skipIfExecuted(session);
+      await this.skipIfExecuted();
     } catch (error) {
       this.end();
       throw error;
     } finally {
-      await this.unlockIfEnded(session);
+      await this.unlockIfEnded();
     }
   }
 
   /** Releases the lock of `acquire` if the session no longer owns that GTID. */
-  async unlockIfEnded(session: Session): Promise<void> {
+  async unlockIfEnded(): Promise<void> {
     const gtid = this.#lockedGtid;
     if (gtid === undefined || gtid === this.ownedGtid) return;
     this.#lockedGtid = undefined;
-    await unlockGtid(session, gtid);
+    await unlockGtid(this.#session, gtid);
   }
 
   /** Gives up the GTID if another transaction has committed it, and returns whether it did so. */
-  async skipIfExecuted({ server }: Session): Promise<boolean> {
-    if (this.#state !== 'owned' || !(await server.gtidClaims.isExecuted(this.#gtid))) return false;
+  async skipIfExecuted(): Promise<boolean> {
+    if (this.#state !== 'owned' || !(await this.#session.server.gtidClaims.isExecuted(this.#gtid))) return false;
     this.#state = 'known';
     return true;
   }
@@ -108,7 +116,8 @@ export class GtidNext {
    * Claims the GTID in a transaction that is about to commit. Resolves to false if it must be rolled back instead. That can
    * happen despite the lock, which replication channels and the gateways of earlier versions do not take.
    */
-  claimIn(transaction: Transaction, session: Session): Promise<boolean> | undefined {
+  claimIn(transaction: Transaction): Promise<boolean> | undefined {
+    const session = this.#session;
     if (this.#state !== 'owned' || this.isLocked) return undefined;
     return session.server.gtidClaims
       .claim(transaction, this.#gtid, session.transaction.lockWaitTimeoutMs)
@@ -123,8 +132,9 @@ export class GtidNext {
   }
 
   /** Records that the transaction has committed. */
-  async noteExecuted({ server }: Session): Promise<void> {
-    if (this.#state === 'owned') await server.gtidClaims.noteExecuted(this.#gtid, { isClaimed: this.#isClaimed });
+  async noteExecuted(): Promise<void> {
+    if (this.#state === 'owned')
+      await this.#session.server.gtidClaims.noteExecuted(this.#gtid, { isClaimed: this.#isClaimed });
   }
 
   /** Marks the transaction as ended, whether or not it committed. */
@@ -139,7 +149,7 @@ export class GtidNext {
   }
 }
 
-function checkTagAllowed({ access, server }: Session): void {
+function checkTagAllowed({ access, server }: SessionWith<'logSettings'>): void {
   if (!access.hasGlobalPrivilege('TRANSACTION_GTID_TAG')) throw sqlErrors.gtidTagDenied();
   server.logSettings?.requireTags();
 }

@@ -6,7 +6,7 @@ import type { ServerContext } from './server-context.ts';
 
 /** The parts of a session that hold locks or wait for them. */
 interface LockingSession {
-  readonly server: ServerContext;
+  readonly server: Pick<ServerContext, 'sharedPlanner' | 'userLocks'>;
   readonly process: Process;
   readonly locks: {
     readonly tableLocks: readonly TableLockUse[];

@@ -25,10 +25,12 @@ import {
 } from '../../statement/statement-context.ts';
 import { MAX_STATEMENT_ATTEMPTS } from './limits.ts';
 import { drain, withJsonFormatted } from './result-delivery.ts';
-import type { ResultDestination, Session } from './session.ts';
+import type { ResultDestination, SessionWith } from './session.ts';
 import { StatementRun } from './statement-run.ts';
 import { StatementWaits } from './statement-waits.ts';
 import { transactionFailure } from './transaction-errors.ts';
+
+type ExecutingSession = SessionWith<'deadlocks' | 'files' | 'offload' | 'settings' | 'status'>;
 
 /** A sql_select_limit of at least this means no limit. The default, 2^64 − 1, is not exact as a double. */
 const MAX_SELECT_LIMIT = 2 ** 63;
@@ -42,7 +44,7 @@ const PROCESS_STATE_BY_KIND: Readonly<Partial<Record<StatementKind, string>>> = 
 type RowsOutcome = StatementOutcome & { readonly kind: 'rows' };
 
 export class PlanRunner {
-  readonly #session: Session;
+  readonly #session: ExecutingSession;
   /** The waits of the current statement. */
   waits: StatementWaits;
   #keepsWaitResults = false;
@@ -59,7 +61,7 @@ export class PlanRunner {
   /** The current attempt of the innermost statement. */
   #running: StatementRun | undefined;
 
-  constructor(session: Session) {
+  constructor(session: ExecutingSession) {
     this.#session = session;
     this.waits = new StatementWaits(session);
   }

@@ -6,7 +6,10 @@
 import type { ServerContext } from './server-context.ts';
 
 /** Returns the result of `read`, once this gateway has loaded every change that committed before the read ended. */
-export async function readThenCatchUp<T>(server: ServerContext, read: Promise<T>): Promise<T> {
+export async function readThenCatchUp<T>(
+  server: Pick<ServerContext, 'sharedPlanner' | 'accounts'>,
+  read: Promise<T>,
+): Promise<T> {
   const result = await read;
   const loaded = server.sharedPlanner.catalog.versions.catchUp();
   if (loaded !== undefined) await Promise.all([loaded, server.accounts.refresh()]);

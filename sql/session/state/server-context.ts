@@ -63,6 +63,25 @@ export interface ServerServices {
   readonly memoryBudget?: MemoryBudget | undefined;
 }
 
+/**
+ * What every statement may use. Code that needs another field of `ServerContext` names it in its `SessionWith` type, so
+ * its signature shows what it can reach.
+ */
+export type CommonServices = Pick<
+  ServerContext,
+  | 'env'
+  | 'storage'
+  | 'logger'
+  | 'sharedPlanner'
+  | 'globals'
+  | 'memory'
+  | 'statementMemoryBytes'
+  | 'transactionBytes'
+  | 'systemTimeZone'
+  | 'version'
+>;
+
+/** All services of a server. Only the code that starts a server or dispatches statements has this type. */
 export interface ServerContext extends Required<ServerServices> {
   /** It does not see temporary tables. Statements use `Session.planner`. */
   readonly sharedPlanner: StatementPlanner;

@@ -14,8 +14,10 @@ import { waitForGtids } from '../replication/wait-for-gtids.ts';
 import { typedVariable } from '../variables/typed-variable.ts';
 import { requireVariable } from '../variables/variable-definition.ts';
 import { readThenCatchUp } from './replicated-changes.ts';
-import type { Session } from './session.ts';
+import type { SessionWith } from './session.ts';
 import type { StatementWaits } from './statement-waits.ts';
+
+type FunctionSession = SessionWith<'accounts' | 'binlog' | 'channels' | 'files' | 'userLocks'>;
 
 /**
  * Detects MariaDB's mysqlbinlog. It accepts only servers up to MySQL 5.7, but checks nothing except the version and can
@@ -28,9 +30,9 @@ function isMariaDbBinlog({ attributes }: ConnectionIdentity): boolean {
 export class SessionFunctionsView implements SessionFunctions {
   lastInsertIdChanges = 0;
   /** The privileges are read through the session, because they change while a stored program runs. */
-  readonly #session: Session;
+  readonly #session: FunctionSession;
 
-  constructor(session: Session) {
+  constructor(session: FunctionSession) {
     this.#session = session;
   }
 

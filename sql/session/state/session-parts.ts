@@ -12,9 +12,11 @@ import { normalizeSqlMode } from '../variables/sql-mode.ts';
 import { requireVariable } from '../variables/variable-definition.ts';
 import { type ComputedVariable, SessionVariables } from '../variables/variable-store.ts';
 import { detectCdcSession } from './cdc-mode.ts';
-import type { Session } from './session.ts';
+import type { Session, SessionWith } from './session.ts';
 import { SessionState } from './session-state.ts';
 import { TransactionControl } from './transaction-control.ts';
+
+type StartingSession = SessionWith<'bindings' | 'logSettings' | 'sharedPlans'>;
 
 /** Returns the collation of the default database, or that of the server if there is none. */
 function databaseCollation({ state, server }: Session): Collation {
@@ -27,7 +29,7 @@ function databaseCollation({ state, server }: Session): Collation {
   return stored === undefined ? systemCollation : named(stored.info.collation);
 }
 
-export function createSessionState(session: Session): SessionState {
+export function createSessionState(session: StartingSession): SessionState {
   const { server, identity, login } = session;
   const computed = new Map<string, ComputedVariable>([
     ['pseudo_thread_id', () => identity.connectionId],
@@ -100,7 +102,7 @@ export function openTransactionControl(session: Session): TransactionControl {
     reads: () => state.reads,
     joined: (transaction, joined) =>
       server.sharedPlanner.catalog.locks.metadataLocks.transferLocks(transaction, joined),
-    claimGtid: (transaction) => session.gtidNext.claimIn(transaction, session),
+    claimGtid: (transaction) => session.gtidNext.claimIn(transaction),
     ended: (transaction) => server.sharedPlanner.catalog.locks.metadataLocks.release(transaction),
   });
 }

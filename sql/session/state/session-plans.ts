@@ -13,10 +13,12 @@ import { PlanCache } from '../plan-cache/plan-cache.ts';
 import type { PlanRequest, PlanSettings } from '../plan-cache/plan-settings.ts';
 import { BinlogLagError } from '../replication/binlog-variables.ts';
 import { PRIVATE_PLAN_CACHE_BYTES } from './limits.ts';
-import type { Session } from './session.ts';
+import type { SessionWith } from './session.ts';
 import { locksRows } from './statement-kinds.ts';
 import type { OlderSnapshotTransaction, StatementPlanner } from './statement-planner.ts';
 import { transactionFailure } from './transaction-errors.ts';
+
+type PlanningSession = SessionWith<'bindings' | 'runningStatementMemory' | 'sharedPlans' | 'temporaryMemory'>;
 
 /** The approximate size of the plan for one statement in a stored program. */
 const STORED_PROGRAM_PLAN_BYTES = 8192;
@@ -30,9 +32,9 @@ export class SessionPlans {
   /** The server's planner and plan cache, unless temporary tables change what names mean in this session. */
   planner: StatementPlanner;
   cache: PlanCache;
-  readonly #session: Session;
+  readonly #session: PlanningSession;
 
-  constructor(session: Session) {
+  constructor(session: PlanningSession) {
     this.#session = session;
     this.planner = session.server.sharedPlanner;
     this.cache = session.server.sharedPlans;

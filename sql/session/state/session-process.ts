@@ -32,7 +32,20 @@ import { trimmedText } from './binlog-metadata.ts';
 import { StatementInResourceGroup } from './grouped-statement.ts';
 import { MAX_SHOWN_STATEMENT_CHARACTERS } from './limits.ts';
 import { metadataLockReports } from './metadata-lock-reports.ts';
-import type { Session } from './session.ts';
+import type { SessionWith } from './session.ts';
+
+type MonitoredSession = SessionWith<
+  | 'accounts'
+  | 'activities'
+  | 'binlog'
+  | 'logs'
+  | 'processes'
+  | 'replicas'
+  | 'resources'
+  | 'status'
+  | 'summaries'
+  | 'userLocks'
+>;
 
 const NO_TEXT = Buffer.alloc(0);
 const QUERY_TIMEOUT_ERRNO = 3024;
@@ -60,7 +73,7 @@ export class SessionProcess implements Process {
   currentText: (() => string) | undefined;
   /** How far a command that runs many statements has come. It precedes their state in the process list. */
   progress: string | undefined;
-  readonly #session: Session;
+  readonly #session: MonitoredSession;
   readonly #activity: AccountActivity;
   #command: ProcessCommand = 'Sleep';
   #sqlText: Buffer | undefined;
@@ -78,7 +91,7 @@ export class SessionProcess implements Process {
   /** Whether the running statement may commit something. It is undefined until the statement has been analyzed. */
   #statementMayCommit: boolean | undefined;
 
-  constructor(session: Session) {
+  constructor(session: MonitoredSession) {
     const { identity, server } = session;
     this.#session = session;
     this.identity = identity;

@@ -21,14 +21,13 @@ import type { Login } from './login.ts';
 import { OpenHandlers } from './open-handlers.ts';
 import { PlanRunner } from './plan-runner.ts';
 import type { ProgramRunner, StatementRunner } from './runners.ts';
-import type { ServerContext } from './server-context.ts';
+import type { CommonServices, ServerContext } from './server-context.ts';
 import { SessionFunctionsView } from './session-functions.ts';
 import { applyLoginSettings, createSessionState, openTransactionControl } from './session-parts.ts';
 import { SessionPlans } from './session-plans.ts';
 import { SessionProcess } from './session-process.ts';
 import type { SessionState } from './session-state.ts';
 import type { StatementPlanner } from './statement-planner.ts';
-import type { RunningSession } from './statement-run.ts';
 import type { TransactionControl } from './transaction-control.ts';
 import { XaState } from './xa-state.ts';
 
@@ -48,8 +47,16 @@ export interface SessionRunners {
   readonly programs: ProgramRunner;
 }
 
-export class Session implements RunningSession {
-  readonly server: ServerContext;
+/** A session through which the named services of the server can be reached, besides the common ones. */
+export type SessionWith<Service extends keyof ServerContext> = Session & {
+  readonly server: Pick<ServerContext, Service>;
+};
+
+/** A session with all services. Only the code that dispatches statements to their handlers has it. */
+export type FullSession = SessionWith<keyof ServerContext>;
+
+export class Session {
+  readonly server: CommonServices;
   readonly env: Env;
   readonly identity: ConnectionIdentity;
   readonly control: ConnectionControl;
@@ -61,7 +68,7 @@ export class Session implements RunningSession {
   readonly usage: SessionUsage;
   readonly transaction: TransactionControl;
   readonly xa: XaState;
-  readonly gtidNext = new GtidNext();
+  readonly gtidNext: GtidNext;
   /** Set while a replication channel runs a statement that commits by itself. */
   replicatedStep: ReplicatedStep | undefined;
   readonly locks: HeldLocks;
@@ -72,30 +79,43 @@ export class Session implements RunningSession {
   readonly handlers = new OpenHandlers();
   readonly statements: StatementRunner;
   readonly programs: ProgramRunner;
+  readonly #userLocks: ServerContext['userLocks'];
   /** The rows of open cursors. */
   readonly #openRowBuffers = new Set<SpillableRowBuffer>();
 
-  constructor(
+  private constructor(
     server: ServerContext,
     { identity, control, login }: Pick<Session, 'identity' | 'control' | 'login'>,
-    makeRunners: (session: Session) => SessionRunners,
+    makeRunners: (session: FullSession) => SessionRunners,
   ) {
     this.server = server;
+    this.#userLocks = server.userLocks;
+    const full = this as Session as FullSession;
     this.env = server.env;
     this.identity = identity;
     this.control = control;
     this.login = login;
     this.access = login.access;
     this.usage = new SessionUsage(server.status, server.env.clock);
-    this.state = createSessionState(this);
-    this.plans = new SessionPlans(this);
+    this.gtidNext = new GtidNext(full);
+    this.state = createSessionState(full);
+    this.plans = new SessionPlans(full);
     this.locks = new HeldLocks(this);
-    this.transaction = openTransactionControl(this);
+    this.transaction = openTransactionControl(full);
     this.xa = new XaState(server.branches, this.transaction);
-    this.process = new SessionProcess(this);
-    this.planRunner = new PlanRunner(this);
-    this.functions = new SessionFunctionsView(this);
-    ({ statements: this.statements, programs: this.programs } = makeRunners(this));
+    this.process = new SessionProcess(full);
+    this.planRunner = new PlanRunner(full);
+    this.functions = new SessionFunctionsView(full);
+    ({ statements: this.statements, programs: this.programs } = makeRunners(full));
+  }
+
+  /** The session's `server` is the given object. Its types only limit what each caller sees of it. */
+  static open(
+    server: ServerContext,
+    connection: Pick<Session, 'identity' | 'control' | 'login'>,
+    makeRunners: (session: FullSession) => SessionRunners,
+  ): FullSession {
+    return new Session(server, connection, makeRunners) as FullSession;
   }
 
   /** The planner that sees this session's temporary tables. */
@@ -189,7 +209,7 @@ export class Session implements RunningSession {
 
   /** Releases user-level locks, table locks and server locks. */
   #releaseLocks(): ValueOrPromise<unknown> {
-    const released = this.server.userLocks.releaseAll(this.identity.connectionId);
+    const released = this.#userLocks.releaseAll(this.identity.connectionId);
     return this.locks.isEmpty ? released : chain(released, () => this.locks.unlockAll());
   }
 }

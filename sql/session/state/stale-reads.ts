@@ -18,7 +18,7 @@ import type { BoundParameter } from '../../protocol/mysql/session-port.ts';
 import { oldestRecoverable } from '../../schema/catalog/recycle-bin.ts';
 import type { StatementTraits } from '../../statement/traits.ts';
 import { placeholdersOf } from './binlog-metadata.ts';
-import type { Session } from './session.ts';
+import type { Session, SessionWith } from './session.ts';
 import type { HistoricalRead } from './transaction-mode.ts';
 
 const BOUNDED_STALENESS_FUNCTION = /^tidb_bounded_staleness$/i;
@@ -49,7 +49,11 @@ function isInsertOrCreateFromSelect(statement: Statement): boolean {
  * Returns the timestamp of the past that a write reads, or undefined if the statement is no write or names none. Throws
  * like `historicalReadOf`.
  */
-export async function sourceTimestamp(session: Session, statement: Statement, sql: BoundText): Promise<Ts | undefined> {
+export async function sourceTimestamp(
+  session: SessionWith<'clockHistory'>,
+  statement: Statement,
+  sql: BoundText,
+): Promise<Ts | undefined> {
   if (isQuery(statement) || !hasAsOfClause(statement)) return undefined;
   if (statement.kind !== 'flashback-to-timestamp')
     return await commonAsOfTimestamp(session, asOfExpressions(statement), sql);
@@ -86,7 +90,7 @@ export function checkAllowedInStaleRead(
  * allowed or has conflicting times, and 9006 for a future time.
  */
 export async function historicalReadOf(
-  session: Session,
+  session: SessionWith<'clockHistory'>,
   statement: Statement,
   sql: BoundText,
 ): Promise<HistoricalRead | undefined> {
@@ -107,7 +111,11 @@ export async function historicalReadOf(
   return { origin: 'tidb_read_staleness', ts: composeTs(nowMs + state.readStalenessSeconds * 1000, 0) };
 }
 
-async function commonAsOfTimestamp(session: Session, times: readonly Expression[], sql: BoundText): Promise<Ts> {
+async function commonAsOfTimestamp(
+  session: SessionWith<'clockHistory'>,
+  times: readonly Expression[],
+  sql: BoundText,
+): Promise<Ts> {
   let common: Ts | undefined;
   const evaluated = new Set<string>();
   for (const time of times) {
@@ -125,7 +133,7 @@ async function commonAsOfTimestamp(session: Session, times: readonly Expression[
 }
 
 /** The timestamp an expression stands for. Throws 8135 for NULL, 9006 for the future. */
-export async function timestampOf(session: Session, time: Expression, sql: BoundText): Promise<Ts> {
+export async function timestampOf(session: SessionWith<'clockHistory'>, time: Expression, sql: BoundText): Promise<Ts> {
   const evaluate = (expression: Expression): Promise<Ts> => timeOfExpression(session, expression, sql);
   if (time.kind === 'call' && BOUNDED_STALENESS_FUNCTION.test(time.name))
     return await boundedStalenessTimestamp(session, time.args, evaluate);
@@ -151,7 +159,7 @@ async function boundedStalenessTimestamp(
 }
 
 /** Parses a value of tidb_snapshot, which is a time or a TSO. */
-export async function snapshotTimestamp(session: Session, value: Datum): Promise<Ts | undefined> {
+export async function snapshotTimestamp(session: SessionWith<'clockHistory'>, value: Datum): Promise<Ts | undefined> {
   const text = value === null ? '' : String(value).trim();
   if (text === '') return undefined;
   const isNumber = /^\d{15,20}$/.test(text) && BigInt(text) <= MAX_TS;
@@ -163,7 +171,11 @@ export async function snapshotTimestamp(session: Session, value: Datum): Promise
 }
 
 /** The placeholders of the expression are `?` or the variables of a stored program. Their values are in `parameters`. */
-function timeOfExpression(session: Session, time: Expression, { source, parameters }: BoundText): Promise<Ts> {
+function timeOfExpression(
+  session: SessionWith<'clockHistory'>,
+  time: Expression,
+  { source, parameters }: BoundText,
+): Promise<Ts> {
   const placeholders = parameters.length === 0 ? [] : placeholdersOf(time);
   let [text, copied] = ['', time.start];
   for (const { start, end } of placeholders) {
@@ -176,7 +188,7 @@ function timeOfExpression(session: Session, time: Expression, { source, paramete
 }
 
 /** Evaluates a wall clock time in the session's time zone, and converts it to a timestamp. */
-async function evaluateTimestamp(session: Session, text: string): Promise<Ts> {
+async function evaluateTimestamp(session: SessionWith<'clockHistory'>, text: string): Promise<Ts> {
   const given = await session.statements.evaluate(`(${text})`);
   const local = given.value instanceof DateTime ? given.value : await toDateTime(session, given);
   if (local === null) throw sqlErrors.invalidAsOf('as of timestamp cannot be NULL');

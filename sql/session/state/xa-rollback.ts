@@ -15,7 +15,7 @@ import {
   putBinlogMetadata,
   type XaMetadataRecord,
 } from '../../schema/catalog/binlog-records.ts';
-import type { ServerContext } from './server-context.ts';
+import type { CommonServices, ServerContext } from './server-context.ts';
 
 const TABLE_DATA_RANGE: KeyRange = { start: 't' as Key, end: 'u' as Key };
 const ROWS_PER_READ = 256;
@@ -30,7 +30,7 @@ export function loggingTransactionLimits({
   env,
   memory,
   transactionBytes,
-}: ServerContext): Pick<TransactionOptions, 'maxMemoryBytes' | 'spill'> {
+}: CommonServices): Pick<TransactionOptions, 'maxMemoryBytes' | 'spill'> {
   return {
     maxMemoryBytes: transactionBytes,
     spill: memory.files && { files: memory.files, memoryBytes: memoryShares(env.host).transactionKeysBytes },

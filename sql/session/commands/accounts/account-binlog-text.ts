@@ -28,13 +28,13 @@ import {
   isDynamicPrivilege,
   MYSQL_84_PRIVILEGES,
 } from '../../../schema/privilege/privilege-names.ts';
-import type { Session } from '../../state/session.ts';
+import type { Session, SessionWith } from '../../state/session.ts';
 import { type AccountStatement, keyOfAccount, resolveAccount, specificationOf } from './account-names.ts';
 
 type PasswordHashLookup = (given: UserSpecification) => string;
 
 export function accountText(
-  session: Session,
+  session: SessionWith<'accounts'>,
   statement: AccountStatement,
   source: Buffer,
   hashOf: PasswordHashLookup,
@@ -107,7 +107,7 @@ function nameText(session: Session, name: AccountName): string {
   return quoteAccount(resolveAccount(session, name), quoteLoggedString);
 }
 
-function createUserSql(session: Session, statement: CreateUser, hashOf: PasswordHashLookup): string {
+function createUserSql(session: SessionWith<'accounts'>, statement: CreateUser, hashOf: PasswordHashLookup): string {
   const { users, ifNotExists, defaultRoles, options } = statement;
   const specified = users.map((user) => userText(session, user, hashOf, true));
   const roles = defaultRoles.map((role) => quoteAccount(resolveAccount(session, role)));
@@ -118,13 +118,22 @@ function createUserSql(session: Session, statement: CreateUser, hashOf: Password
   ].join(' ');
 }
 
-function alterUserSql(session: Session, { users, ifExists, options }: AlterUser, hashOf: PasswordHashLookup): string {
+function alterUserSql(
+  session: SessionWith<'accounts'>,
+  { users, ifExists, options }: AlterUser,
+  hashOf: PasswordHashLookup,
+): string {
   const specified = users.map((user) => userText(session, user, hashOf, false));
   return [`ALTER USER ${ifExists ? 'IF EXISTS ' : ''}${specified.join(',')}`, ...optionTexts(options)].join(' ');
 }
 
 /** Returns the account's name with its credentials. */
-function userText(session: Session, given: UserSpecification, hashOf: PasswordHashLookup, isNew: boolean): string {
+function userText(
+  session: SessionWith<'accounts'>,
+  given: UserSpecification,
+  hashOf: PasswordHashLookup,
+  isNew: boolean,
+): string {
   const { plugin, password, authenticationString, randomPassword, retainCurrent, discardOld } = given;
   const hasSecret = password !== undefined || authenticationString !== undefined || randomPassword;
   const known = session.server.accounts.getByName(keyOfAccount(session, given.account))?.plugin;

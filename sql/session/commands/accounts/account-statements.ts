@@ -36,7 +36,7 @@ import {
 } from '../../../schema/privilege/grants.ts';
 import { listedDynamicPrivileges } from '../../../schema/privilege/privilege-names.ts';
 import { grantedRoles, roleListText, withInherited } from '../../../schema/privilege/roles.ts';
-import type { Session } from '../../state/session.ts';
+import type { Session, SessionWith } from '../../state/session.ts';
 import { roleSettings } from '../../variables/role-settings.ts';
 import { type CommandResult, type Commands, handlerOf } from '../command.ts';
 import { statementTextLogger } from '../logged-statements.ts';
@@ -79,13 +79,13 @@ export const ACCOUNT_COMMANDS = {
   'set-password': accountHandler,
   'set-role': handlerOf(setRole),
   'set-default-role': accountHandler,
-} satisfies Commands;
+} satisfies Commands<SessionWith<'accounts' | 'resources'>>;
 
 type Changes = Map<string, Account | undefined>;
 
 /** Each statement commits the open transaction and changes all its accounts or none. */
 async function runAccountStatement(
-  session: Session,
+  session: SessionWith<'accounts' | 'resources'>,
   statement: AccountChange,
   source: Buffer,
 ): Promise<CommandResult | undefined> {
@@ -99,7 +99,11 @@ async function runAccountStatement(
   return reported.length === 0 ? undefined : generatedPasswordRows(session, reported);
 }
 
-async function accountEditOf(session: Session, statement: AccountChange, source: Buffer): Promise<AccountEdit> {
+async function accountEditOf(
+  session: SessionWith<'accounts'>,
+  statement: AccountChange,
+  source: Buffer,
+): Promise<AccountEdit> {
   if (ownPasswordChangeOf(session, statement) === undefined) session.login.limits?.checkPassword();
   for (const name of statement.kind === 'alter-user' ? [] : targetAccounts(statement))
     checkDefinerUse(session, operationOf(statement), resolveAccount(session, name));
@@ -111,7 +115,11 @@ async function accountEditOf(session: Session, statement: AccountChange, source:
   return { changes: [...changes], writeLog };
 }
 
-async function changeAccounts(session: Session, statement: AccountChange, source: Buffer): Promise<Changes> {
+async function changeAccounts(
+  session: SessionWith<'accounts'>,
+  statement: AccountChange,
+  source: Buffer,
+): Promise<Changes> {
   const edit = await session.server.accounts.change(() => accountEditOf(session, statement, source));
   const changes: Changes = new Map(edit.changes);
   const own = changes.get(session.login.account);
@@ -120,7 +128,11 @@ async function changeAccounts(session: Session, statement: AccountChange, source
   return changes;
 }
 
-function collectChanges(session: Session, statement: AccountChange, changes: Changes): ValueOrPromise<void> {
+function collectChanges(
+  session: SessionWith<'accounts'>,
+  statement: AccountChange,
+  changes: Changes,
+): ValueOrPromise<void> {
   switch (statement.kind) {
     case 'create-user':
       return createUsers(session, statement, changes);
@@ -181,7 +193,7 @@ function quotedName(session: Session, name: AccountName): string {
   return `'${user}'@'${host}'`;
 }
 
-function pendingAccount(session: Session, changes: Changes, key: string): Account | undefined {
+function pendingAccount(session: SessionWith<'accounts'>, changes: Changes, key: string): Account | undefined {
   return changes.has(key) ? changes.get(key) : session.server.accounts.getByName(key);
 }
 
@@ -189,7 +201,11 @@ function pendingAccount(session: Session, changes: Changes, key: string): Accoun
  * Returns the accounts that CREATE skips because they exist, or that another operation skips because they do not, and
  * adds a note for each. Without IF [NOT] EXISTS, throws error 1396 listing them.
  */
-function skippedAccounts(session: Session, statement: AccountChange, conditional: boolean): readonly AccountName[] {
+function skippedAccounts(
+  session: SessionWith<'accounts'>,
+  statement: AccountChange,
+  conditional: boolean,
+): readonly AccountName[] {
   const operation = operationOf(statement);
   const creates = operation.startsWith('CREATE');
   const exists = (name: AccountName) => session.server.accounts.getByName(keyOfAccount(session, name)) !== undefined;
@@ -222,7 +238,7 @@ function authenticationOf(session: Session, given: UserSpecification, changes: C
   return account?.authentication ?? hashForSkippedAccount(session, newAccount(user, host), given);
 }
 
-function createUsers(session: Session, statement: CreateUser, changes: Changes): void {
+function createUsers(session: SessionWith<'accounts'>, statement: CreateUser, changes: Changes): void {
   const existing = skippedAccounts(session, statement, statement.ifNotExists);
   for (const given of statement.users) {
     if (existing.includes(given.account)) continue;
@@ -235,7 +251,7 @@ function createUsers(session: Session, statement: CreateUser, changes: Changes):
   }
 }
 
-async function alterUsers(session: Session, statement: AlterUser, changes: Changes): Promise<void> {
+async function alterUsers(session: SessionWith<'accounts'>, statement: AlterUser, changes: Changes): Promise<void> {
   skippedAccounts(session, statement, statement.ifExists);
   for (const given of statement.users) {
     const key = keyOfAccount(session, given.account);
@@ -249,7 +265,7 @@ async function alterUsers(session: Session, statement: AlterUser, changes: Chang
   }
 }
 
-function dropAccounts(session: Session, statement: DropUser | RoleStatement, changes: Changes): void {
+function dropAccounts(session: SessionWith<'accounts'>, statement: DropUser | RoleStatement, changes: Changes): void {
   const conditional = statement.kind === 'drop-user' ? statement.ifExists : statement.conditional;
   const missing = skippedAccounts(session, statement, conditional);
   for (const name of targetAccounts(statement))
@@ -258,7 +274,7 @@ function dropAccounts(session: Session, statement: DropUser | RoleStatement, cha
 }
 
 /** Revokes dropped roles from all accounts, so that a new account of the same name is not granted implicitly. */
-function revokeDroppedRoles(session: Session, changes: Changes): void {
+function revokeDroppedRoles(session: SessionWith<'accounts'>, changes: Changes): void {
   const gone = new Set([...changes].filter(([, account]) => account === undefined).map(([key]) => key));
   for (const { user, host } of session.server.accounts.all()) {
     const key = accountName(user, host);
@@ -269,7 +285,7 @@ function revokeDroppedRoles(session: Session, changes: Changes): void {
   }
 }
 
-function renameUsers(session: Session, statement: RenameUser, changes: Changes): void {
+function renameUsers(session: SessionWith<'accounts'>, statement: RenameUser, changes: Changes): void {
   for (const { from, to } of statement.renames) {
     const account = pendingAccount(session, changes, keyOfAccount(session, from));
     if ([from, to].some((name) => isRole(session, keyOfAccount(session, name)))) throw sqlErrors.renameRole();
@@ -284,11 +300,11 @@ function renameUsers(session: Session, statement: RenameUser, changes: Changes):
 }
 
 /** Returns whether the account has been granted to another account as a role. */
-function isRole(session: Session, key: string): boolean {
+function isRole(session: SessionWith<'accounts'>, key: string): boolean {
   return session.server.accounts.all().some(({ roles }) => roles.some(({ role }) => role === key));
 }
 
-async function setPassword(session: Session, statement: SetPassword, changes: Changes): Promise<void> {
+async function setPassword(session: SessionWith<'accounts'>, statement: SetPassword, changes: Changes): Promise<void> {
   const given = specificationOf(statement);
   const key = keyOfAccount(session, given.account);
   const account = pendingAccount(session, changes, key);
@@ -298,7 +314,7 @@ async function setPassword(session: Session, statement: SetPassword, changes: Ch
 
 // ---- roles ----------------------------------------------------------------------------------------------------------
 
-function createRoles(session: Session, statement: RoleStatement, changes: Changes): void {
+function createRoles(session: SessionWith<'accounts'>, statement: RoleStatement, changes: Changes): void {
   const existing = skippedAccounts(session, statement, statement.conditional);
   for (const name of statement.roles) {
     if (existing.includes(name)) continue;
@@ -307,7 +323,7 @@ function createRoles(session: Session, statement: RoleStatement, changes: Change
   }
 }
 
-function changeRoles(session: Session, statement: GrantRoles | RevokeRoles, changes: Changes): void {
+function changeRoles(session: SessionWith<'accounts'>, statement: GrantRoles | RevokeRoles, changes: Changes): void {
   const grants = statement.kind === 'grant-roles';
   const keys = requireExistingRoles(session, statement.roles, changes);
   for (const name of grants ? statement.to : statement.from) {
@@ -323,7 +339,7 @@ function changeRoles(session: Session, statement: GrantRoles | RevokeRoles, chan
 }
 
 /** Throws 4027 if one of the roles is the grantee, or has the grantee as a role. */
-function rejectRoleCycle({ server }: Session, grantee: string, roles: readonly string[]): void {
+function rejectRoleCycle({ server }: SessionWith<'accounts'>, grantee: string, roles: readonly string[]): void {
   for (const role of roles) {
     const isLoop = withInherited(server.accounts, [role]).some(({ user, host }) => accountName(user, host) === grantee);
     if (isLoop) throw sqlErrors.roleLoop(roleListText([grantee]), roleListText([role]));
@@ -332,7 +348,7 @@ function rejectRoleCycle({ server }: Session, grantee: string, roles: readonly s
 
 /** Returns user@host for each role. Throws the error from `missing` for the first one that does not exist. */
 function requireExistingRoles(
-  session: Session,
+  session: SessionWith<'accounts'>,
   roles: readonly AccountName[],
   changes: Changes,
   missing: (account: string) => SqlError = sqlErrors.unknownAuthid,
@@ -373,7 +389,7 @@ function selectedRoles(session: Session, account: Account, selection: SetDefault
   return account.roles.map(({ role }) => role).filter((role) => !except.includes(role));
 }
 
-function setDefaultRoles(session: Session, statement: SetDefaultRole, changes: Changes): void {
+function setDefaultRoles(session: SessionWith<'accounts'>, statement: SetDefaultRole, changes: Changes): void {
   for (const name of statement.accounts) {
     const key = keyOfAccount(session, name);
     const account = pendingAccount(session, changes, key);
@@ -384,7 +400,7 @@ function setDefaultRoles(session: Session, statement: SetDefaultRole, changes: C
 
 // ---- privileges -----------------------------------------------------------------------------------------------------
 
-function grantPrivileges(session: Session, statement: GrantPrivileges, changes: Changes): void {
+function grantPrivileges(session: SessionWith<'accounts'>, statement: GrantPrivileges, changes: Changes): void {
   const level = levelOf(statement.on, session.state.database);
   checkGrantable(level, statement.privileges);
   checkGrantTarget(session, level, statement.privileges);
@@ -424,7 +440,7 @@ function checkGrantTarget(session: Session, level: GrantLevel, privileges: reado
   }
 }
 
-function revokePrivileges(session: Session, statement: RevokePrivileges, changes: Changes): void {
+function revokePrivileges(session: SessionWith<'accounts'>, statement: RevokePrivileges, changes: Changes): void {
   const level = statement.on && levelOf(statement.on, session.state.database);
   const listed = listedDynamicPrivileges(String(session.state.variables.getByName('version')));
   if (level !== undefined) checkGrantable(level, statement.privileges);

@@ -9,7 +9,7 @@ import type { AlterProgram, CreateProgram, CreateView } from '../../../../parser
 import type { CatalogSnapshot } from '../../../schema/catalog/catalog-snapshot.ts';
 import { accountName } from '../../../schema/privilege/account-store.ts';
 import type { ProgramKind } from '../../../statement/program-info.ts';
-import type { Session } from '../../state/session.ts';
+import type { Session, SessionWith } from '../../state/session.ts';
 import { addNote, addWarning } from '../rows.ts';
 
 const ALLOW_ORPHANS = ['ALLOW_NONEXISTENT_DEFINER', 'SET_USER_ID', 'SUPER'];
@@ -49,7 +49,10 @@ export function checkDefinerUse(
  * Adds note 1449 if the DEFINER clause names an account that does not exist. Only accounts that may choose definers get
  * the note.
  */
-export function noteMissingDefiner(session: Session, { definer }: AlterProgram | CreateProgram | CreateView): void {
+export function noteMissingDefiner(
+  session: SessionWith<'accounts'>,
+  { definer }: AlterProgram | CreateProgram | CreateView,
+): void {
   if (definer?.kind !== 'account' || !session.access.hasGlobalPrivilege(...ALLOW_ORPHANS)) return;
   if (session.server.accounts.get(definer.user, definer.host) !== undefined) return;
   addNote(session, sqlErrors.noSuchDefiner(definer.user, definer.host));

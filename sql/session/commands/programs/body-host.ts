@@ -24,12 +24,15 @@ import type { OkResult, ResultColumn } from '../../../statement/result.ts';
 import { checkAllowedInFunction, traitsOf } from '../../../statement/traits.ts';
 import type { PreparedStatement } from '../../plan-cache/prepared-statements.ts';
 import { CapturingWriter } from '../../state/capture.ts';
-import type { Session } from '../../state/session.ts';
+import type { SessionWith } from '../../state/session.ts';
 import { StatementRun } from '../../state/statement-run.ts';
 import { recordFailure } from '../../state/transaction-errors.ts';
 import { userVariableOf } from '../../variables/typed-variable.ts';
+import type { AssigningSession } from '../set-variable.ts';
 import { defaultAssignment, expressionAssignment } from '../set-variable.ts';
 import { findProcedure, runInProgramContext } from './program-settings.ts';
+
+export type ProgramSession = AssigningSession & SessionWith<'files' | 'offload'>;
 
 /** Collects the rows of a query whose result the program itself uses. */
 class RowLimitWriter extends CapturingWriter {
@@ -105,9 +108,9 @@ export class StoredProgramHost implements ProgramHost {
   readonly evaluation: StatementRun;
   readonly lenient: StatementRun;
   readonly conditions: StatementRun;
-  readonly #session: Session;
+  readonly #session: ProgramSession;
 
-  constructor(session: Session, options: ProgramHostOptions) {
+  constructor(session: ProgramSession, options: ProgramHostOptions) {
     this.#session = session;
     this.options = options;
     this.evaluation = new StatementRun(session, [], 'update', false, 0, options.outer);
@@ -245,7 +248,7 @@ const preparedBodyStatements = new WeakMap<object, WeakMap<BodySql, PreparedStat
 
 /** The arguments belong to the caller: they are evaluated and assigned outside the procedure. Throws 1046, 1305, 1370 and 1456. */
 export async function callProcedure(
-  session: Session,
+  session: ProgramSession,
   procedure: TableName,
   args: readonly CallArgument[],
   options: ProgramHostOptions,

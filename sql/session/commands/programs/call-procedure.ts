@@ -10,6 +10,7 @@ import { placeholdersOf } from '../../state/binlog-metadata.ts';
 import type { ResultDestination, Session } from '../../state/session.ts';
 import { userVariableOf } from '../../variables/typed-variable.ts';
 import { resultColumn, sendRows } from '../rows.ts';
+import type { ProgramSession } from './body-host.ts';
 import { callProcedure, ProcedureWriter } from './body-host.ts';
 
 /** An OUT parameter bound to a placeholder of a prepared CALL. The client receives these as one row. */
@@ -20,7 +21,7 @@ interface OutParameter {
 
 /** Runs a CALL that a client sent. */
 export async function runCall(
-  session: Session,
+  session: ProgramSession,
   statement: CallStatement,
   answer: ResultDestination,
   source: Buffer,

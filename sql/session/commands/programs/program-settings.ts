@@ -12,7 +12,7 @@ import { splitAccountName } from '../../../schema/privilege/account-store.ts';
 import { routinePrivilege } from '../../../schema/privilege/program-privileges.ts';
 import { givenOrCurrentDatabase } from '../../../statement/default-database.ts';
 import type { ProgramInfo } from '../../../statement/program-info.ts';
-import type { Session } from '../../state/session.ts';
+import type { Session, SessionWith } from '../../state/session.ts';
 import { roleSettings } from '../../variables/role-settings.ts';
 
 const CREATION_CONTEXT_VARIABLES = [
@@ -41,7 +41,10 @@ function switchContext({ state }: Session, context: CreationContext): CreationCo
  * Returns the function that restores the session. Throws 1424, 1436, 1449, 1456, and the error for a privilege that the
  * definer lacks.
  */
-export function enterProgram(session: Session, { info: program, definerPrivileges }: CompiledProgram): () => void {
+export function enterProgram(
+  session: SessionWith<'accounts'>,
+  { info: program, definerPrivileges }: CompiledProgram,
+): () => void {
   checkRecursionDepth(session, program);
   // Privileges are checked first, so that an error leaves the session unchanged.
   const inner = accessOf(session, program);
@@ -65,7 +68,7 @@ export function enterProgram(session: Session, { info: program, definerPrivilege
   };
 }
 
-function accessOf(session: Session, { kind, definer, routine }: ProgramInfo): SessionAccess {
+function accessOf(session: SessionWith<'accounts'>, { kind, definer, routine }: ProgramInfo): SessionAccess {
   const { access, server } = session;
   // An event runs in an internal session and must never inherit its unlimited privileges.
   if (kind !== 'event' && (routine?.security === 'INVOKER' || definer === session.currentAccount)) return access;
@@ -97,7 +100,7 @@ export function findProcedure(
 
 /** Runs `body` in the program's context. Throws errors 1424, 1436 and 1456. */
 export async function runInProgramContext<T>(
-  session: Session,
+  session: SessionWith<'accounts'>,
   program: CompiledProgram,
   body: () => ValueOrPromise<T>,
 ): Promise<T> {

@@ -16,17 +16,17 @@ import { Diagnostics } from '../../../statement/diagnostics.ts';
 import type { ProgramInfo } from '../../../statement/program-info.ts';
 import type { TriggeredRow } from '../../../statement/statement-context.ts';
 import type { ProgramRunner } from '../../state/runners.ts';
-import type { Session } from '../../state/session.ts';
 import type { StatementRun } from '../../state/statement-run.ts';
+import type { ProgramSession } from './body-host.ts';
 import { ResultSetRejectingWriter, StoredProgramHost } from './body-host.ts';
 import { enterProgram } from './program-settings.ts';
 
 export class SessionPrograms implements ProgramRunner {
   readonly running: ProgramInfo[] = [];
   readonly definers = new Map<string, { readonly generation: number; readonly access: SessionAccess }>();
-  readonly #session: Session;
+  readonly #session: ProgramSession;
 
-  constructor(session: Session) {
+  constructor(session: ProgramSession) {
     this.#session = session;
   }
 

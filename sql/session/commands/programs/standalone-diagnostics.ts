@@ -3,10 +3,10 @@
 import { chain, type ValueOrPromise } from '../../../../base/index.ts';
 import type { Statement } from '../../../../parser/index.ts';
 import { runStandaloneStatement } from '../../../execution/program/compiled-program.ts';
-import type { Session } from '../../state/session.ts';
+import type { ProgramSession } from './body-host.ts';
 import { ResultSetRejectingWriter, StoredProgramHost } from './body-host.ts';
 
-export function runOutsideProgram(session: Session, statement: Statement, source: Buffer): ValueOrPromise<void> {
+export function runOutsideProgram(session: ProgramSession, statement: Statement, source: Buffer): ValueOrPromise<void> {
   const host = new StoredProgramHost(session, { writer: new ResultSetRejectingWriter('procedure') });
   return chain(runStandaloneStatement(statement, source, host), () => undefined);
 }

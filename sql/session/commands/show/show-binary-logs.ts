@@ -7,7 +7,7 @@ import { type Datum, fieldTypes, sqlErrors, withNullable } from '../../../../eng
 import type { ShowLimit, ShowTarget } from '../../../../parser/index.ts';
 import type { BinaryLog } from '../../../statement/binary-log.ts';
 import type { ResultColumn } from '../../../statement/result.ts';
-import type { ResultDestination, Session } from '../../state/session.ts';
+import type { ResultDestination, Session, SessionWith } from '../../state/session.ts';
 import type { CommandResult } from '../command.ts';
 import { addWarning, batchOf, resultColumn, sendRows, textColumn } from '../rows.ts';
 
@@ -51,7 +51,10 @@ const COLUMNS = {
   'slave hosts': replicaColumns('Server_id', 'Master_id', 'Slave_UUID'),
 } as const;
 
-export async function showReplicas(session: Session, kind: 'replicas' | 'slave hosts'): Promise<CommandResult> {
+export async function showReplicas(
+  session: SessionWith<'gateways'>,
+  kind: 'replicas' | 'slave hosts',
+): Promise<CommandResult> {
   if (kind === 'slave hosts') addWarning(session, sqlErrors.warnDeprecatedSyntax('SHOW SLAVE HOSTS', 'SHOW REPLICAS'));
   const sourceId = session.server.globals.number('server_id');
   const replicas = await session.server.gateways.replicas();
@@ -59,13 +62,13 @@ export async function showReplicas(session: Session, kind: 'replicas' | 'slave h
   return { columns: COLUMNS[kind], rows };
 }
 
-export async function showBinlogStatus(session: Session): Promise<CommandResult> {
+export async function showBinlogStatus(session: SessionWith<'binlog'>): Promise<CommandResult> {
   const status = await session.server.binlog?.status(session.transaction.mode.past?.ts);
   const rows = status?.file ? [[status.file, status.position, '', '', status.executed.toString()]] : [];
   return { columns: STATUS_COLUMNS, rows };
 }
 
-export async function showBinlogFiles(session: Session): Promise<CommandResult> {
+export async function showBinlogFiles(session: SessionWith<'binlog'>): Promise<CommandResult> {
   const { binlog } = session.server;
   if (binlog === undefined || (await binlog.status()).file === '') throw sqlErrors.noBinaryLogging();
   const files = await binlog.files();
@@ -75,7 +78,7 @@ export async function showBinlogFiles(session: Session): Promise<CommandResult> 
 
 /** SHOW BINLOG EVENTS. It streams the events of the named file, or of the first file. */
 export async function sendBinlogEvents(
-  session: Session,
+  session: SessionWith<'binlog'>,
   { file, position, limit }: ShowTarget & { readonly kind: 'binlog events' | 'relaylog events' },
   answer: ResultDestination,
 ): Promise<void> {

@@ -18,7 +18,7 @@ import { listedDynamicPrivileges } from '../../../schema/privilege/privilege-nam
 import { parseRoleList, roleListText, withInherited } from '../../../schema/privilege/roles.ts';
 import { givenOrCurrentDatabase } from '../../../statement/default-database.ts';
 import { ACCOUNT_DUMP_TABLE } from '../../state/locked-tables.ts';
-import type { Session } from '../../state/session.ts';
+import type { Session, SessionWith } from '../../state/session.ts';
 import type { ShowCreateResult } from '../../state/statement-planner.ts';
 import { keyOfAccount, resolveAccount } from '../accounts/account-names.ts';
 import { showCreatePolicy } from '../change-policies.ts';
@@ -30,10 +30,12 @@ import { showEngineStatus } from './show-engine-status.ts';
 import { showWithoutQuery } from './show-fixed.ts';
 import { showProgram } from './show-programs.ts';
 
+type ShowCreateSession = SessionWith<'accounts' | 'deadlocks' | 'gateways' | 'processes' | 'resources'>;
+
 const MEDIUMTEXT_LENGTH = 16_777_215;
 
 /** Any other SHOW statement is passed on to `showWithoutQuery`. */
-export function showCreate(session: Session, what: ShowTarget): ValueOrPromise<CommandResult> {
+export function showCreate(session: ShowCreateSession, what: ShowTarget): ValueOrPromise<CommandResult> {
   switch (what.kind) {
     case 'create table':
     case 'create view':
@@ -93,7 +95,7 @@ function withMandatoryRoles(session: Session, account: Account): Account {
  * user. Throws error 3530.
  */
 function rolesForShowGrants(
-  session: Session,
+  session: SessionWith<'accounts'>,
   account: Account,
   { account: name, using }: ShowTarget & { readonly kind: 'grants' },
 ): readonly Account[] {
@@ -109,7 +111,7 @@ function rolesForShowGrants(
 }
 
 function requireAccount(
-  session: Session,
+  session: SessionWith<'accounts'>,
   name: AccountName | undefined,
   missing: (user: string, host: string) => Error,
 ): Account {

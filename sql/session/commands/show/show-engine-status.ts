@@ -7,9 +7,11 @@ import type { Deadlock } from '../../monitoring/locks/deadlock-log.ts';
 import { lockText, type NamedTable, tablesById } from '../../monitoring/locks/lock-text.ts';
 import type { ReportedLock, TransactionReport } from '../../monitoring/locks/transaction-reports.ts';
 import { clusterTransactions } from '../../state/cluster-transactions.ts';
-import type { Session } from '../../state/session.ts';
+import type { SessionWith } from '../../state/session.ts';
 import type { CommandResult } from '../command.ts';
 import { resultColumn, textColumn } from '../rows.ts';
+
+type StatusSession = SessionWith<'deadlocks' | 'gateways' | 'processes'>;
 
 type Tables = ReadonlyMap<number, NamedTable>;
 
@@ -17,7 +19,7 @@ const MAX_LISTED_TRANSACTIONS = 500;
 const MAX_LISTED_LOCKS = 10;
 const COLUMNS = [textColumn('Type', 10), textColumn('Name', 512), resultColumn('Status', fieldTypes.text())];
 
-export async function showEngineStatus(session: Session): Promise<CommandResult> {
+export async function showEngineStatus(session: StatusSession): Promise<CommandResult> {
   const { server } = session;
   const [open, others] = await Promise.all([clusterTransactions(server, false), server.gateways.otherDeadlocks()]);
   const deadlock = [server.deadlocks.latest, ...others].reduce((a, b) => ((a?.atMs ?? 0) < (b?.atMs ?? 0) ? b : a));

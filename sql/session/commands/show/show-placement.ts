@@ -11,13 +11,17 @@ import { newestPolicies } from '../../../schema/catalog/policy-store.ts';
 import { hexRangeOf, policyOf } from '../../../schema/placement/placed-table.ts';
 import { givenOrCurrentDatabase } from '../../../statement/default-database.ts';
 import { sqlErrorOfPd } from '../../cluster/pd-errors.ts';
-import type { Session } from '../../state/session.ts';
+import type { Session, SessionWith } from '../../state/session.ts';
 import type { CommandResult } from '../command.ts';
 import { requestFromPd } from '../placement.ts';
 import { showRowsQuery } from './shown-rows.ts';
 
 /** `where` is the SQL text of the WHERE clause that filters the result. */
-export async function showPlacement(session: Session, what: ShowTarget, where: string): Promise<CommandResult> {
+export async function showPlacement(
+  session: SessionWith<'cluster'>,
+  what: ShowTarget,
+  where: string,
+): Promise<CommandResult> {
   const policies = await newestPolicies(session.server.storage);
   const policyRows = [...policies.values()].map(({ name, settings }) => [
     `POLICY ${name}`,
@@ -33,7 +37,7 @@ export async function showPlacement(session: Session, what: ShowTarget, where: s
 }
 
 /** Returns the row for the cluster's default rule, which applies to data without a policy. */
-async function clusterRows(session: Session): Promise<(readonly string[])[]> {
+async function clusterRows(session: SessionWith<'cluster'>): Promise<(readonly string[])[]> {
   const settings = await session.server.cluster?.ask({ kind: 'settings' }).catch((error: unknown) => {
     // An in-memory database has no PD.
     if (error instanceof PdError && error.kind === 'invalid-value') return undefined;
@@ -45,7 +49,7 @@ async function clusterRows(session: Session): Promise<(readonly string[])[]> {
 }
 
 /** Returns each store label with a JSON array of its values. */
-export async function showPlacementLabels(session: Session, where: string): Promise<CommandResult> {
+export async function showPlacementLabels(session: SessionWith<'cluster'>, where: string): Promise<CommandResult> {
   const values = new Map<string, Set<string>>();
   for (const { store } of (await session.server.cluster?.stores()) ?? []) {
     for (const { key, value } of store.labels) values.set(key, (values.get(key) ?? new Set()).add(value));
@@ -129,7 +133,10 @@ function objectsInTable(database: string, table: TableInfo, partition: string | 
 }
 
 /** Returns the least advanced scheduling state for each object. */
-async function placementStates(session: Session, objects: readonly ObjectPlacement[]): Promise<readonly string[]> {
+async function placementStates(
+  session: SessionWith<'cluster'>,
+  objects: readonly ObjectPlacement[],
+): Promise<readonly string[]> {
   const places = objects.map(({ ranges }) => ranges);
   if (places.length === 0) return [];
   // With a single store, nothing is scheduled.

@@ -15,7 +15,7 @@ import type { RegionStatus } from '../../../../tikv-lite/index.ts';
 import { givenOrCurrentDatabase } from '../../../statement/default-database.ts';
 import { regionMetrics } from '../../cluster/region-figures.ts';
 import { regionKeyText } from '../../cluster/region-keys.ts';
-import type { Session } from '../../state/session.ts';
+import type { Session, SessionWith } from '../../state/session.ts';
 import type { CommandResult } from '../command.ts';
 import { withClusterView } from '../placement.ts';
 import { resultColumn, textColumn } from '../rows.ts';
@@ -54,7 +54,7 @@ export function indexOf(table: TableInfo, name: string): IndexInfo {
 }
 
 export async function showTableRegions(
-  session: Session,
+  session: SessionWith<'cluster'>,
   what: ShowTarget & { readonly kind: 'table regions' },
   where: string,
 ): Promise<CommandResult> {

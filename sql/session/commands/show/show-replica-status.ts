@@ -6,9 +6,11 @@ import type { ChannelError } from '../../replication/channels/channel-records.ts
 import { type ChannelStatus, channelStatuses, gtidsOf } from '../../replication/channels/channel-status.ts';
 import { ruleText } from '../../replication/channels/replication-filter.ts';
 import { readThenCatchUp } from '../../state/replicated-changes.ts';
-import type { Session } from '../../state/session.ts';
+import type { SessionWith } from '../../state/session.ts';
 import type { CommandResult } from '../command.ts';
 import { addWarning, resultColumn, textColumn } from '../rows.ts';
+
+type StatusSession = SessionWith<'accounts' | 'binlog' | 'channels'>;
 
 type ColumnValueGetter = (status: ChannelStatus, executed: string) => Datum;
 type Column = readonly [name: string, kind: 'text' | 'number', value: ColumnValueGetter];
@@ -122,7 +124,7 @@ function legacyColumnName(name: string): string {
 
 /** Throws error 3074 for an unknown channel. */
 export async function showReplicaStatus(
-  session: Session,
+  session: StatusSession,
   what: ShowTarget & { readonly kind: 'replica status' | 'slave status' },
 ): Promise<CommandResult> {
   if (what.kind === 'slave status')

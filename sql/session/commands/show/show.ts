@@ -15,7 +15,7 @@ import {
   type TableName,
 } from '../../../../parser/index.ts';
 import { ACCOUNT_DUMP_TABLE } from '../../state/locked-tables.ts';
-import type { ResultDestination, Session } from '../../state/session.ts';
+import type { ResultDestination, Session, SessionWith } from '../../state/session.ts';
 import { showBackups } from '../backup.ts';
 import { showBindings } from '../bindings.ts';
 import type { CommandResult } from '../command.ts';
@@ -27,7 +27,21 @@ import { SHOW_QUERIES } from './show-queries.ts';
 import { showTableRegions } from './show-regions.ts';
 import { showReplicaStatus } from './show-replica-status.ts';
 
-export function runShow(session: Session, statement: ShowStatement, source: Buffer): ValueOrPromise<CommandResult> {
+type ShowSession = SessionWith<
+  | 'accounts'
+  | 'backups'
+  | 'bindings'
+  | 'binlog'
+  | 'channels'
+  | 'clockHistory'
+  | 'cluster'
+  | 'deadlocks'
+  | 'gateways'
+  | 'processes'
+  | 'resources'
+>;
+
+export function runShow(session: ShowSession, statement: ShowStatement, source: Buffer): ValueOrPromise<CommandResult> {
   const { what, filter } = statement;
   /** Returns the WHERE clause for the statement's filter. LIKE applies to `firstColumn`. */
   const whereOn = (firstColumn: string): string => {
@@ -80,7 +94,7 @@ export function runShow(session: Session, statement: ShowStatement, source: Buff
  * GTIDs.
  */
 function awaitBinlogIfGtidsShown(
-  { server, state }: Session,
+  { server, state }: SessionWith<'binlog'>,
   { what, start, end }: ShowStatement,
   source: Buffer,
 ): ValueOrPromise<void> {
