@@ -129,6 +129,19 @@ const SINGLE_MECHANISMS = [
       'sql/schema/temporary/routed-storage.ts',
     ],
   },
+  {
+    pattern: /\bisTikv\b/,
+    remedy: 'ask for a trait of the stores (tikv-lite/client/traits/store-traits.ts)',
+    within: ['tikv-lite/client'],
+    // These choose the traits, or report the kind of stores to other layers.
+    allowed: [
+      'tikv-lite/client/client-storage.ts',
+      'tikv-lite/client/cluster-storage.ts',
+      'tikv-lite/client/cluster-view.ts',
+      'tikv-lite/client/storage.ts',
+      'tikv-lite/client/tikv-cluster-view.ts',
+    ],
+  },
 ];
 /** Packages that only tests, benchmarks and scripts may use. Any other imported package is bundled into the release. */
 const NOT_SHIPPED = ['fast-check', 'node-sql-parser', 'protobufjs', 'rolldown', 'ts-proto', 'typescript'];

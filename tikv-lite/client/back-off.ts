@@ -13,9 +13,7 @@ import type { RetryBudget } from './retry-budget.ts';
 import { TransactionError } from './storage.ts';
 
 /** The total wait after which an operation fails. */
-const MAX_TOTAL_BACK_OFF_MS = 20_000;
-/** The same on TiKV, where an election alone takes 10 to 20 seconds. */
-export const MAX_TIKV_BACK_OFF_MS = 40_000;
+export const MAX_TOTAL_BACK_OFF_MS = 20_000;
 export const MAX_PREWRITE_BACK_OFF_MS = 40_000;
 export const MAX_COMMIT_BACK_OFF_MS = 41_000;
 export const MAX_CLEAN_UP_BACK_OFF_MS = 5_000;

@@ -63,7 +63,7 @@ export class IngestedBulkWrite implements BulkWrite {
   readonly #commitTsBound: CommitTsUpperBound | undefined;
 
   constructor(context: ClientContext, asOf: Ts, bound: CommitTsUpperBound | undefined) {
-    this.preferredPairs = context.router.isRemote ? PAIRS_PER_REMOTE_INGEST : Number.POSITIVE_INFINITY;
+    this.preferredPairs = context.traits.isInProcess ? Number.POSITIVE_INFINITY : PAIRS_PER_REMOTE_INGEST;
     this.#context = context;
     this.#asOf = asOf;
     this.#commitTsBound = bound;
@@ -75,7 +75,7 @@ export class IngestedBulkWrite implements BulkWrite {
     const [context, asOf] = [this.#context, this.#asOf];
     if (this.#commitTsBound !== undefined) await checkCommitTsBound(context, this.#commitTsBound);
     if (!(given instanceof FixedWidthPairs)) return ingestPairs(context, { pairs: given, asOf, areDistinct });
-    if (!areDistinct && !context.router.isRemote && (await tryIngestInOneRequest(context, given, asOf))) return [];
+    if (!areDistinct && context.traits.isInProcess && (await tryIngestInOneRequest(context, given, asOf))) return [];
     return ingestPairs(context, { pairs: given.toPairs(), asOf, areDistinct });
   }
 

@@ -12,9 +12,8 @@ import {
   withTimeout,
 } from '../../base/index.ts';
 import type { TimestampOracle } from '../../pd/index.ts';
-import type { TikvDialect } from '../coprocessor/pushable.ts';
 import type { ActiveReads } from './active-reads.ts';
-import { BackOff, MAX_TIKV_BACK_OFF_MS } from './back-off.ts';
+import { BackOff } from './back-off.ts';
 import type { ClusterTime } from './cluster-time.ts';
 import type { HeartBeats } from './heart-beats.ts';
 import type { LockResolver } from './lock-resolver.ts';
@@ -24,6 +23,7 @@ import { CALL_TIMEOUT_MS } from './remote-region.ts';
 import type { RetryBudget } from './retry-budget.ts';
 import { SafePointLease } from './safe-point-lease.ts';
 import type { ReadOptions } from './storage.ts';
+import type { StoreTraits } from './traits/store-traits.ts';
 
 /** The outcomes of coprocessor requests since the start. */
 export interface PushdownCounts {
@@ -39,23 +39,10 @@ export interface ClientContext {
   readonly localReadRouter?: ((ts: Ts) => RegionRouter | undefined) | undefined;
   /** Absent in a single process. */
   readonly intentAttacher?: IntentAttacher | undefined;
-  /** The stores are TiKV, which lacks Shoal's extensions. */
-  readonly isTikv: boolean;
-  /** See `StoreClient.tikvDialect`. */
-  readonly tikvDialect?: TikvDialect | undefined;
+  readonly traits: StoreTraits;
   readonly pushdown: PushdownCounts;
   /** Transactions commit the order of their changes for the binlog (`order-records.ts`). */
   readonly recordsOrder: boolean;
-  /** The stores have range locks. Without them, ranges are only validated at the commit. */
-  readonly hasRangeLocks: boolean;
-  /** The stores serve `scanRanges`. */
-  readonly scansRanges: boolean;
-  /** The stores replicate values above `MAX_REMOTE_VALUE_BYTES`. */
-  readonly hasLargeValues: boolean;
-  /** Bulk writes are ingested. */
-  readonly ingests: boolean;
-  /** Returns the TTL for the primary lock of a prepared transaction. */
-  readonly preparedTtlMs: () => number;
   readonly oracle: TimestampOracle;
   readonly time: ClusterTime;
   readonly clock: Clock;
@@ -85,7 +72,7 @@ export function contextForReads(context: ClientContext, ts: Ts, reads: ReadOptio
 
 export function newBackOff(
   context: ClientContext,
-  limitMs = context.isTikv ? MAX_TIKV_BACK_OFF_MS : undefined,
+  limitMs = context.traits.backOffLimitMs,
   checkInterrupted?: () => void,
 ): BackOff {
   const { timers, random, retries: budget } = context;
@@ -96,8 +83,8 @@ export function newBackOff(
  * Returns the result of a fast path, or undefined if the store of this node takes too long, because its disk may hang.
  * The caller then sends an ordinary request, which can go to another store.
  */
-export function fastPathResult<T>({ router, timers }: ClientContext, result: Promise<T>): Promise<T | undefined> {
-  return router.isRemote === true ? withTimeout(timers, CALL_TIMEOUT_MS, result) : result;
+export function fastPathResult<T>({ traits, timers }: ClientContext, result: Promise<T>): Promise<T | undefined> {
+  return traits.isInProcess ? result : withTimeout(timers, CALL_TIMEOUT_MS, result);
 }
 
 /**

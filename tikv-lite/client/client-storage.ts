@@ -12,8 +12,7 @@ import {
   type ValueOrPromise,
 } from '../../base/index.ts';
 import type { TimestampOracle } from '../../pd/index.ts';
-import { type CoprocessorAbilities, SHOAL_ABILITIES } from '../coprocessor/pushable.ts';
-import { NEVER_EXPIRES } from '../mvcc/lock.ts';
+import type { CoprocessorAbilities } from '../coprocessor/pushable.ts';
 import type { LockedRead } from '../mvcc/read.ts';
 import type { PushedTransaction } from '../txn/pushed-transactions.ts';
 import { ActiveReads } from './active-reads.ts';
@@ -43,11 +42,13 @@ import {
   TransactionError,
   type TransactionOptions,
 } from './storage.ts';
+import type { TransactionContext, TransactionTraits } from './traits/transaction-traits.ts';
 import { ClientTransaction } from './transaction.ts';
 
 /** What is left out of the context has the default for a single process. */
 export interface ClientDependencies extends Partial<ClientContext> {
   readonly router: RegionRouter;
+  readonly traits: TransactionTraits;
   readonly oracle: TimestampOracle;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -57,22 +58,17 @@ export interface ClientDependencies extends Partial<ClientContext> {
 }
 
 export class ClientStorage implements Storage {
-  protected readonly context: ClientContext;
+  protected readonly context: TransactionContext;
+  readonly isTikv: boolean = false;
   readonly garbage: GarbageCollector;
   readonly prepared: PreparedTransactions;
   #isClosed = false;
 
   constructor({ gc, authority, ...given }: ClientDependencies) {
-    const { router, clock, timers } = given;
+    const { clock, timers } = given;
     this.context = {
-      isTikv: false,
       pushdown: { evaluated: 0, fallback: 0 },
       recordsOrder: false,
-      scansRanges: false,
-      hasLargeValues: true,
-      ingests: router.hasShortcuts === true,
-      hasRangeLocks: true,
-      preparedTtlMs: () => NEVER_EXPIRES,
       resolver: new LockResolver(given),
       background: new BackgroundWork(),
       time: new ClusterTime(clock),
@@ -87,20 +83,16 @@ export class ClientStorage implements Storage {
     this.prepared = new ClientPreparedTransactions(this.context);
   }
 
-  get isTikv(): boolean {
-    return this.context.isTikv;
-  }
-
   newBackOff(): BackOff {
     return new BackOff(this.context);
   }
 
   get pushesDown(): boolean {
-    return this.context.router.isRemote;
+    return !this.context.traits.isInProcess;
   }
 
   get coprocessor(): CoprocessorAbilities | undefined {
-    return this.isTikv ? this.context.tikvDialect : SHOAL_ABILITIES;
+    return this.context.traits.coprocessor;
   }
 
   get pushdownCounts(): Readonly<PushdownCounts> {
@@ -132,7 +124,7 @@ export class ClientStorage implements Storage {
   }
 
   beginBulkWrite(ts: Ts, options: BulkWriteOptions = {}): BulkWrite {
-    if (!this.context.ingests) return new TransactionalBulkWrite(this, ts, options);
+    if (!this.context.traits.ingests) return new TransactionalBulkWrite(this, ts, options);
     return new IngestedBulkWrite(this.context, ts, options.commitBound);
   }
 

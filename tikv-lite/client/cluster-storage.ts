@@ -2,7 +2,6 @@
 
 import { type KeyRange, PeriodicTask, randomHex, type Ts, type ValueOrPromise } from '../../base/index.ts';
 import { type PdClient, PdError } from '../../pd/index.ts';
-import { MAX_TTL_MS, NEVER_EXPIRES } from '../mvcc/lock.ts';
 import type { OwnStore } from '../txn/kv-service.ts';
 import { ChangeNotices } from './change-notices.ts';
 import { ClientStorage } from './client-storage.ts';
@@ -22,6 +21,8 @@ import { SafePointLease } from './safe-point-lease.ts';
 import { hasPrewrittenLocks } from './settle-locks.ts';
 import { TransactionError } from './storage.ts';
 import { TikvStores } from './tikv-stores.ts';
+import { shoalTraits } from './traits/shoal-traits.ts';
+import { tikvTraits } from './traits/tikv-traits.ts';
 
 export interface ClusterStorageOptions extends Omit<RegionCacheOptions, 'causes' | 'isNear'> {
   /** The store in this process, if it is a node. */
@@ -63,6 +64,7 @@ export function openClusterStorage(options: ClusterStorageOptions): ClusterStora
 }
 
 export class ClusterStorage extends ClientStorage {
+  override readonly isTikv: boolean;
   readonly regions: RegionCache;
   readonly notices: ChangeNotices;
   readonly sequencer: PdClient | undefined;
@@ -90,8 +92,7 @@ export class ClusterStorage extends ClientStorage {
       router: regions,
       intentAttacher: new IntentAttacher(regions, own),
       localReadRouter: localReads && ((ts) => (features.has('local-reads') ? localReads.routerAt(ts) : undefined)),
-      isTikv,
-      tikvDialect: options.stores.tikvDialect,
+      traits: isTikv ? tikvTraits(options.stores.tikvDialect) : shoalTraits({ kind: 'cluster', features }),
       recordsOrder: options.recordsOrder === true,
       oracle: clusterOracle(pd, { timers, random }, causes),
       clock,
@@ -110,12 +111,8 @@ export class ClusterStorage extends ClientStorage {
         () => options.stores.sendKeepAlive?.() === true,
         node && COLOCATED_LOCK_TTL_MS,
       ),
-      hasRangeLocks: !isTikv,
-      scansRanges: !isTikv,
-      hasLargeValues: !isTikv,
-      ingests: !isTikv,
-      preparedTtlMs: () => (isTikv || features.has('prepared-priority') ? NEVER_EXPIRES : MAX_TTL_MS),
     });
+    this.isTikv = isTikv;
     this.regions = regions;
     this.notices = new ChangeNotices(pd, timers);
     this.sequencer = isTikv ? undefined : pd;

@@ -18,7 +18,7 @@ const LOCK_TIMEOUT_MS = 3 * MANAGED_LOCK_TTL_MS;
 
 export function destroyRange(context: ClientContext, range: KeyRange): Promise<void> {
   return forEachRangePart(context, range, newBackOff(context), async (region, part) => {
-    if (context.isTikv) await waitUntilUnlocked(context, region, part);
+    if (!context.traits.destroysLockedRanges) await waitUntilUnlocked(context, region, part);
     await region.destroyRange(part);
   });
 }

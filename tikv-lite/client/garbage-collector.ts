@@ -185,8 +185,7 @@ export class GarbageCollector implements GarbageCollection {
    * another is committed.
    */
   async #resolveAllLocks(safePoint: Ts): Promise<boolean> {
-    // Only Shoal's stores allow the locks of prepared transactions to remain below the safe point.
-    const choice = { passesPrepared: !this.#context.isTikv, withPessimistic: true };
+    const choice = { passesPrepared: this.#context.traits.keepsPreparedLocksBelowSafePoint, withPessimistic: true };
     let isResolved = true;
     const skipped: KeyRange[] = [];
     const resolve = async (region: RegionService): Promise<void> => {

@@ -10,6 +10,7 @@ import type { GcOptions } from './garbage-collector.ts';
 import { LocalRouter } from './region-router.ts';
 import { DEFAULT_RETENTION, maxPossibleSafePoint, readRetention } from './retention.ts';
 import { SafePointLease } from './safe-point-lease.ts';
+import { shoalTraits } from './traits/shoal-traits.ts';
 
 export interface StorageOptions {
   /** The transactional side of the store of this process; it observes the store and knows its regions. */
@@ -53,7 +54,8 @@ export class LocalStorage extends ClientStorage {
 
   constructor(options: StorageOptions, host: RegionHost, garbage: SafePointLease) {
     const { oracle, clock, timers, gc, recordsOrder = false } = options;
-    super({ router: new LocalRouter(host, timers), oracle, clock, timers, gc, garbage, recordsOrder });
+    const traits = shoalTraits({ kind: 'in-process', hasShortcuts: host.hasFastPaths });
+    super({ router: new LocalRouter(host, timers), traits, oracle, clock, timers, gc, garbage, recordsOrder });
     this.#host = host;
   }
 

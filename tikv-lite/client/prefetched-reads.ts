@@ -51,7 +51,7 @@ export class PrefetchedReads implements Prefetcher {
   }
 
   get hasRanges(): boolean {
-    return this.#source.context.scansRanges;
+    return this.#source.context.traits.scansRanges;
   }
 
   /** Returns undefined if the key is not cached. */

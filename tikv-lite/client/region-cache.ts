@@ -62,7 +62,6 @@ interface CachedRegion {
 }
 
 export class RegionCache implements KnownRegions {
-  readonly isRemote = true;
   readonly #options: RegionCacheOptions;
   readonly #byStart: KeyTree<CachedRegion> = newKeyTree<CachedRegion>();
   /** The keys of `#byStart` in the order of their use. */

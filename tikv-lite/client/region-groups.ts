@@ -40,11 +40,11 @@ export async function groupByRegion(router: RegionRouter, keys: readonly Key[]):
 
 /** Processes the keys batch by batch, yielding between batches. */
 export async function inKeyBatches(
-  { router, timers }: ClientContext,
+  { traits, timers }: ClientContext,
   keys: readonly Key[],
   work: (piece: readonly Key[]) => Promise<void>,
 ): Promise<void> {
-  const size = router.isRemote ? REMOTE_BATCH_KEYS : LOCAL_BATCH_KEYS;
+  const size = traits.isInProcess ? LOCAL_BATCH_KEYS : REMOTE_BATCH_KEYS;
   if (keys.length <= size) return work(keys);
   for (let at = 0; at < keys.length; at += size) {
     await work(keys.slice(at, at + size));

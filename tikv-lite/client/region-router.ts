@@ -7,14 +7,10 @@ import { BackOff } from './back-off.ts';
 import type { ReadOptions } from './storage.ts';
 
 export interface RegionRouter {
-  /** The regions belong to a cluster, so a request may be lost or repeated, and a leader may lose its locks. */
-  readonly isRemote: boolean;
   /** Calls are expected to go over the network, so batching and prefetching pay off. On a node this changes over time. */
   readonly prefersBatches: boolean;
   /** Some regions may be in this process and have `shortcuts`. */
   readonly hasShortcuts?: boolean;
-  /** All regions are in this process, and trust the hints in requests that let them skip checks. */
-  readonly trustsHints?: boolean;
   /**
    * Returns the region believed to hold `key`; a stale result causes a region error when it is called. Rejects with
    * TransactionError 'unavailable' if none is found. The promise may safely be left unawaited.
@@ -28,7 +24,6 @@ export interface RegionRouter {
 
 /** Routes to the regions that this process leads. They cover the whole key space, except for brief moments. */
 export class LocalRouter implements RegionRouter {
-  readonly isRemote = false;
   readonly prefersBatches = false;
   readonly #host: RegionHost;
   readonly #timers: Timers;
@@ -39,10 +34,6 @@ export class LocalRouter implements RegionRouter {
   }
 
   get hasShortcuts(): boolean {
-    return this.#host.hasFastPaths;
-  }
-
-  get trustsHints(): boolean {
     return this.#host.hasFastPaths;
   }
 

@@ -40,7 +40,6 @@ export interface ReplicaRouterOptions {
 const MAX_LEADER_FALLBACKS = 4096;
 
 export class ReplicaRouter implements RegionRouter {
-  readonly isRemote = true;
   readonly prefersBatches = true;
   readonly #options: ReplicaRouterOptions;
   /** For each region, a stub that is bound to the chosen replica. */

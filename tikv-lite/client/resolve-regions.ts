@@ -7,10 +7,7 @@ import type { RegionService } from '../txn/region-service.ts';
 import { type BackOff, MAX_COMMIT_BACK_OFF_MS } from './back-off.ts';
 import { type ClientContext, newBackOff } from './client-context.ts';
 import { backOffAfterError, isRetryable, type RetryableError, regionFailure, throwIfFailed } from './failures.ts';
-import { inParallel, PARALLEL_REGIONS } from './region-groups.ts';
-
-/** Shoal's stores queue the work themselves, and their change feeds need the outcome in every region. */
-const PARALLEL_SHOAL_REGIONS = 256;
+import { inParallel } from './region-groups.ts';
 
 /** Resolves when no region that overlaps the ranges has a prewrite lock of the transaction. Throws TransactionError. */
 export async function resolveLocksIn(
@@ -19,7 +16,7 @@ export async function resolveLocksIn(
   outcome: TransactionOutcome,
 ): Promise<void> {
   const backOff = newBackOff(context, MAX_COMMIT_BACK_OFF_MS);
-  const width = context.isTikv ? PARALLEL_REGIONS : PARALLEL_SHOAL_REGIONS;
+  const width = context.traits.parallelResolves;
   for (let left = ranges; left.length > 0; ) {
     const failed: KeyRange[] = [];
     let worst: RetryableError | undefined;

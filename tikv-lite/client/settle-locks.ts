@@ -41,7 +41,7 @@ interface LockSelection {
   readonly isWanted?: ShouldContinue | undefined;
 }
 
-type ResolveContext = Pick<ClientContext, 'router' | 'resolver' | 'oracle'> & { readonly isTikv?: boolean };
+type ResolveContext = Pick<ClientContext, 'router' | 'resolver' | 'oracle' | 'traits'>;
 
 /**
  * Resolves the locks of ended transactions that started at or below `upTo`. Returns false if a live transaction blocks
@@ -100,13 +100,13 @@ export async function scanAndResolveLocks(
  * Nothing is pushed on TiKV, whose change feed ignores that. A push would also make a commit under way start again.
  */
 export async function scanAndResolveLocksIn(
-  { router, resolver, oracle, isTikv }: ResolveContext,
+  { router, resolver, oracle, traits }: ResolveContext,
   range: KeyRange,
   upTo: Ts,
   isWanted?: ShouldContinue,
 ): Promise<readonly PushedTransaction[]> {
   const now = await oracle.getTs();
-  const push: MinCommitTsPush | undefined = isTikv ? undefined : { above: now, transactions: [] };
+  const push: MinCommitTsPush | undefined = traits.feedFollowsPushes ? { above: now, transactions: [] } : undefined;
   const lasting = earlierTs(now, LONG_LIVED_LOCK_MS);
   for (let start: Key | undefined = range.start; start !== undefined; ) {
     const region = await router.locate(start);

@@ -137,8 +137,8 @@ export class SnapshotReader implements Snapshot {
   }
 
   #areLocal(keys: readonly Key[]): boolean {
-    const { router } = this.#context;
-    if (!router.isRemote) return true;
+    const { router, traits } = this.#context;
+    if (traits.isInProcess) return true;
     let range: KeyRange | undefined;
     for (const key of keys) {
       if (range !== undefined && rangeContains(range, key)) continue;
@@ -349,7 +349,7 @@ export class SnapshotReader implements Snapshot {
   }
 
   select(request: DagSelect): DagStream | undefined {
-    const { garbage, isTikv, tikvDialect, pushdown } = this.#context;
+    const { garbage, traits, pushdown } = this.#context;
     garbage.require(this.#at.ts);
     const cached = this.#cachedDagInput(request);
     if (cached !== undefined) return new LocalDagStream(this, request, cached);
@@ -357,8 +357,8 @@ export class SnapshotReader implements Snapshot {
       pushdown.fallback++;
       return new LocalDagStream(this, { ...request, ranges });
     };
-    const translated = isTikv ? tikvDialect?.translate(request.dag, request) : undefined;
-    if (isTikv && translated === undefined) return evaluate(request.ranges);
+    const translated = traits.translateDag?.(request.dag, request);
+    if (traits.translateDag !== undefined && translated === undefined) return evaluate(request.ranges);
     const regions: RegionDagExecutor = {
       locate: (range, reverse) => this.#interruptible(this.#locateFirstScanRegion(range, reverse)),
       page: (ranges, pageRows) => this.#fetchDagPage(request, translated, ranges, pageRows),

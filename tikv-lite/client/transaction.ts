@@ -5,6 +5,7 @@
  */
 
 import {
+  assert,
   chain,
   isPromise,
   type Key,
@@ -16,9 +17,9 @@ import {
   yieldNow,
 } from '../../base/index.ts';
 import { MAX_STATEMENT_ORDER, nextStatement, type StatementOrder, settingsIdOf } from '../mvcc/statement-order.ts';
-import { type ClientContext, contextForReads } from './client-context.ts';
+import { contextForReads } from './client-context.ts';
 import type { CommitResult, CommittingTransaction } from './commit/commit-state.ts';
-import { commitTransaction, prepareTransaction } from './commit/committer.ts';
+import { commitTransaction } from './commit/committer.ts';
 import { keepAlive } from './heart-beats.ts';
 import { TransactionLocks } from './locks/transaction-locks.ts';
 import { Membuffer } from './membuffer.ts';
@@ -39,7 +40,8 @@ import {
   type TransactionOptions,
   type TransactionRangeLocks,
 } from './storage.ts';
-import { ForeignKeyChecks } from './tikv-locks/references.ts';
+import type { ForeignKeyChecks } from './tikv-locks/references.ts';
+import type { TransactionContext } from './traits/transaction-traits.ts';
 import { UnionReader } from './union-reader.ts';
 
 const NO_TRANSACTIONS: readonly Transaction[] = [];
@@ -48,7 +50,7 @@ export class ClientTransaction extends UnionReader implements Transaction {
   readonly startTs: Ts;
   readonly startedMs: number;
   readonly mode: 'pessimistic' | 'optimistic';
-  readonly #context: ClientContext;
+  readonly #context: TransactionContext;
   /** Releases the hold that protects its snapshot from garbage collection. */
   readonly #release: () => void;
   readonly #locks: TransactionLocks;
@@ -70,7 +72,7 @@ export class ClientTransaction extends UnionReader implements Transaction {
   /** A separate object, because a session distinguishes a transaction from its readers by identity. */
   #readerAtStartTs: Reader | undefined;
 
-  constructor(context: ClientContext, startTs: Ts, options: TransactionOptions) {
+  constructor(context: TransactionContext, startTs: Ts, options: TransactionOptions) {
     const snapshot = new SnapshotReader(
       contextForReads(context, startTs, options.reads),
       startTs,
@@ -83,6 +85,11 @@ export class ClientTransaction extends UnionReader implements Transaction {
     this.mode = options.mode;
     this.#commitTsBound = options.commitBound;
     this.#writesNewKeys = options.writesNewKeys === true;
+    // Each batch of new keys is a commit of its own, which would release the locks and spilled values of the others.
+    assert(
+      !this.#writesNewKeys || (this.mode === 'optimistic' && options.spill === undefined),
+      'new keys are neither locked nor spilled',
+    );
     this.#addsData = options.addsData === true;
     // New keys belong to a table that is not visible yet, so the binlog does not log their writes.
     this.#needsOrderRecords = context.recordsOrder && !this.#writesNewKeys;
@@ -144,9 +151,8 @@ export class ClientTransaction extends UnionReader implements Transaction {
     this.#write(key, value, order, true);
   }
 
-  /** Not every server that speaks TiKV's protocol checks the unlocked keys of a pessimistic transaction. */
   get insertUnlocked(): Transaction['insertUnlocked'] {
-    return this.#context.isTikv ? undefined : this.#insertUnlocked;
+    return this.#context.traits.checksUnlockedInserts ? this.#insertUnlocked : undefined;
   }
 
   #insertUnlocked(key: Key, value: Uint8Array, order?: StatementOrder): PriorBufferedWrite | undefined {
@@ -198,7 +204,7 @@ export class ClientTransaction extends UnionReader implements Transaction {
     const { size } = this.buffer;
     this.buffer.rollbackTo(checkpoint);
     this.#foreignKeyChecks?.rolledBackTo(checkpoint);
-    if (this.buffer.size < size) this.#locks.rangeLocks?.onWritesRolledBack();
+    if (this.buffer.size < size) this.#locks.rangeLocks?.onWritesRolledBack?.();
     if (checkpoint > this.#statementStartBufferPosition) return;
     this.#statementStartBufferPosition = checkpoint;
     this.#lastWriteSequence = this.#firstOrder;
@@ -234,8 +240,7 @@ export class ClientTransaction extends UnionReader implements Transaction {
   }
 
   get references(): ForeignKeyChecks | undefined {
-    if (!this.#context.isTikv) return undefined;
-    this.#foreignKeyChecks ??= new ForeignKeyChecks({
+    this.#foreignKeyChecks ??= this.#context.traits.openForeignKeyChecks?.({
       context: this.#context,
       startTs: this.startTs,
       buffer: this.buffer,
@@ -249,7 +254,7 @@ export class ClientTransaction extends UnionReader implements Transaction {
   /** Extends the TTL of the primary lock and of the range locks, also during the commit. A lost lock is detected at commit. */
   async heartBeat(): Promise<void> {
     const { primary } = this;
-    await Promise.all([primary && keepAlive(this.#context, primary, this), this.#locks.rangeLocks?.keepAlive()]);
+    await Promise.all([primary && keepAlive(this.#context, primary, this), this.#locks.rangeLocks?.keepAlive?.()]);
   }
 
   commit(): ValueOrPromise<CommitResult> {
@@ -294,7 +299,7 @@ export class ClientTransaction extends UnionReader implements Transaction {
   /** A holder of locks relies on them even if it writes nothing, so it is told if it has lost one. */
   #endWithoutWrites(): ValueOrPromise<void> {
     const mayHaveLost =
-      this.mode === 'pessimistic' && this.#locks.locked !== undefined && this.#context.router.isRemote;
+      this.mode === 'pessimistic' && this.#locks.locked !== undefined && this.#context.traits.mayLoseLocks;
     if (!mayHaveLost && this.#locks.rangeLocks?.needsValidation !== true) return this.rollback();
     return withCleanup(this.#locks.validate(mayHaveLost), () => this.rollback());
   }
@@ -302,7 +307,7 @@ export class ClientTransaction extends UnionReader implements Transaction {
   /** Releases the range locks in the background, and stops the heartbeats. */
   #onTransactionEnded(commitTs: Ts): void {
     this.#context.heartBeats.delete(this);
-    const released = this.#locks.rangeLocks?.release(commitTs);
+    const released = this.#locks.rangeLocks?.release?.(commitTs);
     if (isPromise(released)) void this.#context.background.run(() => released);
   }
 
@@ -312,8 +317,8 @@ export class ClientTransaction extends UnionReader implements Transaction {
     this.#isFinished = true;
     this.#release();
     try {
-      const committing = this.#buildCommitInput();
-      await prepareTransaction({ ...committing, isPrepared: true }, record);
+      const committing = this.#buildCommitInput(record);
+      await commitTransaction(committing);
       // A prepared transaction cannot fail any more, so its references and ranges are checked now.
       await committing.references?.validate();
       await this.#locks.validate(false);
@@ -329,7 +334,9 @@ export class ClientTransaction extends UnionReader implements Transaction {
     this.#locks.keyLocks?.forget();
   }
 
-  #buildCommitInput(): CommittingTransaction {
+  #buildCommitInput(recordPrepared?: CommittingTransaction['recordPrepared']): CommittingTransaction {
+    assert(this.#isFinished, 'a transaction accepts no writes once its commit has begun');
+    const isPrepared = recordPrepared !== undefined;
     return {
       context: this.#context,
       startTs: this.startTs,
@@ -344,8 +351,9 @@ export class ClientTransaction extends UnionReader implements Transaction {
       writesNewKeys: this.#writesNewKeys,
       addsData: this.#addsData,
       hasUnlockedInserts: this.#hasUnlockedInserts,
-      movesNotes:
-        this.#context.router.isRemote && !this.#context.isTikv && this.#locks.features.has('notes-beside-rows'),
+      isPrepared,
+      recordPrepared,
+      movesNotes: !isPrepared && this.#context.traits.movesNotes && this.#locks.features.has('notes-beside-rows'),
       sharesKeys: this.#locks.sharesKeys,
       checkInterrupted: this.#checkInterrupted,
       ranges: this.#locks.rangeLocks,
@@ -360,7 +368,7 @@ export class ClientTransaction extends UnionReader implements Transaction {
     this.#release();
     this.buffer.clear();
     this.#context.heartBeats.delete(this);
-    const ranges = this.#locks.rangeLocks?.release(NO_TS);
+    const ranges = this.#locks.rangeLocks?.release?.(NO_TS);
     const keys = this.#locks.keyLocks?.releaseAll();
     return isPromise(ranges) ? Promise.all([ranges, keys]).then(() => undefined) : keys;
   }

@@ -5,6 +5,7 @@ import type { PdClient } from '../../pd/index.ts';
 import { LockResolver } from '../client/lock-resolver.ts';
 import { LocalRouter } from '../client/region-router.ts';
 import { scanAndResolveLocksIn } from '../client/settle-locks.ts';
+import { shoalTraits } from '../client/traits/shoal-traits.ts';
 import { endOf } from '../kv/key-tree.ts';
 import type { RegionKv } from '../raftstore/region-kv.ts';
 import type { RegionHost } from '../txn/region-host.ts';
@@ -27,7 +28,13 @@ export function feedOfStandaloneStore({ store, host, feeds, pd, timers }: Standa
       .map(({ region, regionRange }) => ({ region, range: regionRange, storeId }))
       .filter(({ range }) => range.start < endOf(wanted) && wanted.start < endOf(range));
   const router = new LocalRouter(host, timers);
-  const clients = { router, oracle: pd, resolver: new LockResolver({ router, oracle: pd, timers, random: undefined }) };
+  const traits = shoalTraits({ kind: 'in-process', hasShortcuts: host.hasFastPaths });
+  const clients = {
+    router,
+    traits,
+    oracle: pd,
+    resolver: new LockResolver({ router, oracle: pd, timers, random: undefined }),
+  };
   const stores: FeedStores = {
     regionsIn,
     connect: (_, subscriber) => feeds.connect(subscriber),

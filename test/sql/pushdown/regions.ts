@@ -2,10 +2,21 @@
  * A harness that splits one engine into arbitrary regions, so that the same rows can be read with and without pushdown.
  */
 
-import { chain, composeTs, type Key, type KeyRange, NO_TS, realEnv, type Ts } from '../../../base/index.ts';
+import {
+  chain,
+  composeTs,
+  featuresAt,
+  type Key,
+  type KeyRange,
+  NEWEST_FEATURE_VERSION,
+  NO_TS,
+  realEnv,
+  type Ts,
+} from '../../../base/index.ts';
 import { coprocessor } from '../../../base/rpc/index.ts';
 import { ClientStorage } from '../../../tikv-lite/client/client-storage.ts';
 import { LocalRouter, type RegionRouter } from '../../../tikv-lite/client/region-router.ts';
+import { shoalTraits } from '../../../tikv-lite/client/traits/shoal-traits.ts';
 import type { CoprocessorReply, CoprocessorRequest } from '../../../tikv-lite/coprocessor/request.ts';
 import {
   replyFromProto,
@@ -58,12 +69,18 @@ export async function openRegions(
   const router: RegionRouter = !options.overWire
     ? local
     : {
-        isRemote: true,
         prefersBatches: true,
         locate: (key) => chain(local.locate(key), (region) => overWire(region)),
         onRequestFailed: () => undefined,
       };
-  return new ClientStorage({ router, oracle, clock, timers });
+  // The regions are in this process, so they neither ingest nor scan ranges as remote ones do.
+  const remote = {
+    ...shoalTraits({ kind: 'cluster', features: featuresAt(NEWEST_FEATURE_VERSION) }),
+    ingests: false,
+    scansRanges: false,
+  };
+  const traits = options.overWire ? remote : shoalTraits({ kind: 'in-process', hasShortcuts: true });
+  return new ClientStorage({ router, traits, oracle, clock, timers });
 }
 
 /** The region with its coprocessor calls turned into messages and back, on both ways. */

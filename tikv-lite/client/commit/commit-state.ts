@@ -1,9 +1,8 @@
-/** What the commit protocols share for one transaction: its writes, its requests, and what is known of their outcome. */
+/** What the commit protocols share for one transaction: its phase, its writes, its requests, and what is known of them. */
 
-import { type Key, MEGABYTE, NO_TS, type Ts, type ValueOrPromise } from '../../../base/index.ts';
+import { assert, type Key, MEGABYTE, NO_TS, type Ts, type ValueOrPromise } from '../../../base/index.ts';
 import type { Mutation, PrewriteRequest } from '../../mvcc/commands/prewrite.ts';
 import type { KeyError } from '../../mvcc/key-error.ts';
-import { LARGE_TRANSACTION_LOCKS } from '../../mvcc/lock.ts';
 import type { RangeRead } from '../../mvcc/range-lock.ts';
 import { type BackOff, MAX_PREWRITE_BACK_OFF_MS } from '../back-off.ts';
 import { type ClientContext, newBackOff } from '../client-context.ts';
@@ -11,8 +10,10 @@ import { ttlWithoutPriority } from '../commit-priority.ts';
 import { keyFailure, mayHaveWritten, requestMayHaveExecuted } from '../failures.ts';
 import { ageMsOf, MANAGED_LOCK_TTL_MS, type TransactionStart } from '../heart-beats.ts';
 import type { RangeLocks } from '../locks/range-locks.ts';
-import { type CommitTsUpperBound, MAX_REMOTE_VALUE_BYTES, MAX_VALUE_BYTES, TransactionError } from '../storage.ts';
+import { type CommitTsUpperBound, type PreparedLocks, TransactionError } from '../storage.ts';
 import type { ForeignKeyChecks } from '../tikv-locks/references.ts';
+import { assertTransition, type CommitPhase } from './commit-phases.ts';
+import { MAX_SMALL_TRANSACTION_KEYS } from './commit-plan.ts';
 import type { LargeMutationList, Mutations, Writes } from './mutations.ts';
 
 export interface CommittingTransaction extends Writes, TransactionStart {
@@ -24,16 +25,18 @@ export interface CommittingTransaction extends Writes, TransactionStart {
   readonly writesNewKeys: boolean;
   readonly addsData?: boolean | undefined;
   /** The commit does not wait for locks. It fails with 'write-conflict' if a key exists or is locked. */
-  readonly hasUnlockedInserts?: boolean | undefined;
+  readonly hasUnlockedInserts: boolean;
   /**
    * Other transactions may write the same unlocked keys, so a commit_ts computed by a store could be below one of
    * theirs.
    */
-  readonly sharesKeys?: boolean | undefined;
+  readonly sharesKeys: boolean;
   /** Its binlog notes may be committed beside its rows (`table-notes.ts`). */
-  readonly movesNotes?: boolean | undefined;
+  readonly movesNotes: boolean;
   /** The transaction is only prewritten, and its primary lock never expires. */
-  readonly isPrepared?: boolean | undefined;
+  readonly isPrepared: boolean;
+  /** See `Transaction.prepare`. */
+  readonly recordPrepared: ((locks: PreparedLocks) => Promise<void>) | undefined;
   /** The transaction's range locks, which may have to be validated. */
   readonly ranges?: RangeLocks | undefined;
   /** The foreign key conditions, if they have to be validated. */
@@ -57,22 +60,24 @@ interface PrewriteRequestOptions {
   readonly reads?: readonly RangeRead[] | undefined;
 }
 
-/** A transaction with more keys is committed in batches. */
-export const FEW_COMMITTED_KEYS: number = LARGE_TRANSACTION_LOCKS;
 const OPTIMISTIC_TTL_MS = 3000;
 const LOCK_TTL_PER_SQRT_MIB_MS = 6000;
 
 export class CommitState {
   readonly context: ClientContext;
   readonly committing: CommittingTransaction;
-  /** The mutations of a small transaction. A large one uses `many` instead. */
-  readonly few: readonly Mutation[] | undefined;
-  readonly many: LargeMutationList | undefined;
+  readonly mutations: Mutations;
+  /** Exactly one of these two is set, to `mutations`. */
+  readonly small: readonly Mutation[] | undefined;
+  readonly large: LargeMutationList | undefined;
   readonly primary: Key;
   readonly backOff: BackOff;
-  /** A request that decides the outcome may have been carried out although its reply was lost. */
-  isOpen = false;
+  /** A request that decides the outcome may have been executed without a reply, or may still be. */
+  mayHaveCommitted = false;
+  /** The commit_ts of a one-phase commit, if the client has chosen it and has validated the ranges up to it. */
+  validatedTs: Ts | undefined;
   isInterrupted = false;
+  #phase: CommitPhase = 'planning';
   /**
    * The next request may find the effects of a failed one. Over the network this includes a rejected request, which may
    * be delivered twice.
@@ -82,40 +87,59 @@ export class CommitState {
   constructor(committing: CommittingTransaction, mutations: Mutations) {
     this.context = committing.context;
     this.committing = committing;
-    if ('endOfPiece' in mutations) this.many = mutations;
-    else this.few = mutations;
+    assert(mutations.length > 0, 'a commit has mutations');
+    this.mutations = mutations;
+    if ('endOfPiece' in mutations) this.large = mutations;
+    else this.small = mutations;
     this.primary = committing.primary ?? choosePrimary(mutations);
     this.backOff = newBackOff(this.context, MAX_PREWRITE_BACK_OFF_MS, () => this.checkInterrupted());
   }
 
-  async requireValueSizes(): Promise<void> {
+  enter(phase: CommitPhase): void {
+    assertTransition(this.#phase, phase, this.mayHaveCommitted);
+    this.#phase = phase;
+  }
+
+  /** Enters the phase 'committed', and returns the result. */
+  committedAt(commitTs: Ts): CommitResult {
+    assert(commitTs > this.committing.startTs, 'a transaction commits after it has started');
+    this.enter('committed');
+    return { commitTs };
+  }
+
+  get isCommitted(): boolean {
+    return this.#phase === 'committed';
+  }
+
+  get isAborted(): boolean {
+    return this.#phase === 'aborted';
+  }
+
+  requireValueSizes(): void {
     const { buffer } = this.committing;
-    if (buffer.longestValue <= MAX_REMOTE_VALUE_BYTES) return;
-    const { hasLargeValues } = this.context;
-    const maxBytes = hasLargeValues ? MAX_VALUE_BYTES : MAX_REMOTE_VALUE_BYTES;
-    const key = buffer.keyOfValueAbove(maxBytes);
+    const { maxValueBytes, valueLimitSuffix } = this.context.traits;
+    const key = buffer.longestValue > maxValueBytes ? buffer.keyOfValueAbove(maxValueBytes) : undefined;
     if (key === undefined) return;
-    let message = `${buffer.get(key)!.value!.length} bytes, but the limit is ${maxBytes} bytes`;
-    if (!hasLargeValues) message += ' on TiKV';
+    const message = `${buffer.get(key)!.value!.length} bytes, but the limit is ${maxValueBytes} bytes${valueLimitSuffix}`;
     throw new TransactionError('too-large', message, key);
   }
 
   /** Throws if the statement was killed, unless that could leave its client without the outcome. */
   checkInterrupted(): void {
-    if (this.isOpen) return;
+    if (this.mayHaveCommitted) return;
     this.isInterrupted = true;
     this.committing.checkInterrupted?.();
     this.isInterrupted = false;
   }
 
   shouldWaitForLocks(errors: readonly KeyError[]): boolean {
-    return this.committing.hasUnlockedInserts !== true && errors.some((error) => error.kind === 'key-is-locked');
+    return !this.committing.hasUnlockedInserts && errors.some((error) => error.kind === 'key-is-locked');
   }
 
   failureOf(error: KeyError): TransactionError {
     const failure = keyFailure(error);
-    this.isOpen ||= mayHaveWritten(error);
-    if (this.committing.hasUnlockedInserts !== true) return failure;
+    this.mayHaveCommitted ||= mayHaveWritten(error);
+    if (!this.committing.hasUnlockedInserts) return failure;
     return new TransactionError(
       'write-conflict',
       `another transaction has locked or written the key: ${failure.message}`,
@@ -126,10 +150,10 @@ export class CommitState {
   noteFailure(error: unknown, decides: boolean): void {
     // A store fails a marked retry on any newer write, which is expected on shared keys. Over the network these always
     // use two phases, so their transaction cannot have committed while it still prewrites.
-    this.#isRetry ||= this.context.router.isRemote
-      ? this.committing.sharesKeys !== true
+    this.#isRetry ||= this.context.traits.mayRepeatRequests
+      ? !this.committing.sharesKeys
       : requestMayHaveExecuted(error);
-    if (decides && requestMayHaveExecuted(error)) this.isOpen = true;
+    if (decides && requestMayHaveExecuted(error)) this.mayHaveCommitted = true;
   }
 
   async resolveLocks(errors: readonly KeyError[]): Promise<void> {
@@ -139,7 +163,14 @@ export class CommitState {
   }
 
   request(mutations: readonly Mutation[], mode: PrewriteRequestOptions): PrewriteRequest {
-    const { startTs, isPessimistic, forUpdateTs } = this.committing;
+    const { startTs, isPessimistic, forUpdateTs, ranges, references, isPrepared } = this.committing;
+    assert(this.#phase === (mode.tryOnePc ? 'one-phase' : 'prewriting'), 'a prewrite is sent only in its phase');
+    if (mode.tryOnePc || mode.secondaries !== undefined) {
+      // This request may commit the transaction.
+      const areRangesValidated = mode.reads !== undefined || mode.validatedTs !== undefined;
+      assert(ranges?.needsValidation !== true || areRangesValidated, 'ranges are validated before a commit');
+      assert(references === undefined && !isPrepared, 'no store commits a transaction that may still have to fail');
+    }
     // Below the safe point, conflicting deletions may have been garbage-collected. Pessimistic locks do not depend on
     // them.
     if (!isPessimistic) this.context.garbage.require(startTs);
@@ -150,7 +181,7 @@ export class CommitState {
       startTs,
       lockTtlMs: ttlWithoutPriority(this.lockTtlMs(mutations)),
       forUpdateTs: isPessimistic ? forUpdateTs : NO_TS,
-      txnSize: this.few?.length ?? this.many!.length,
+      txnSize: this.mutations.length,
       minCommitTs: mode.minCommitTs === NO_TS ? leastCommitTs(this.committing) : mode.minCommitTs,
       maxCommitTs: earlierTimestamp(this.committing.bound?.allowedUntil, mode.validatedTs) ?? NO_TS,
       secondaries: mode.secondaries,
@@ -163,7 +194,7 @@ export class CommitState {
 
   lockTtlMs(mutations: readonly Mutation[]): number {
     const { isPessimistic, sizeBytes, isPrepared } = this.committing;
-    if (isPrepared === true && mutations.some(({ key }) => key === this.primary)) return this.context.preparedTtlMs();
+    if (isPrepared && mutations.some(({ key }) => key === this.primary)) return this.context.traits.preparedTtlMs();
     const ageMs = ageMsOf(this.context, this.committing);
     if (isPessimistic) return this.context.heartBeats.lockTtlMs + ageMs;
     const bySize = Math.round(LOCK_TTL_PER_SQRT_MIB_MS * Math.sqrt(sizeBytes / MEGABYTE));
@@ -176,8 +207,10 @@ function earlierTimestamp(a: Ts | undefined, b: Ts | undefined): Ts | undefined 
 }
 
 function choosePrimary(mutations: Mutations): Key {
-  for (let at = 0; at < mutations.length; at += FEW_COMMITTED_KEYS) {
-    const first = mutations.slice(at, at + FEW_COMMITTED_KEYS).find((mutation) => mutation.op !== 'check-not-exists');
+  for (let at = 0; at < mutations.length; at += MAX_SMALL_TRANSACTION_KEYS) {
+    const first = mutations
+      .slice(at, at + MAX_SMALL_TRANSACTION_KEYS)
+      .find((mutation) => mutation.op !== 'check-not-exists');
     if (first !== undefined) return first.key;
   }
   return mutations.slice(0, 1)[0]!.key;

@@ -1,150 +1,132 @@
 /**
- * One-phase commit, which writes the versions of a transaction with one Raft entry and no locks. One region must hold
- * all its keys. Every other transaction, and every one that the region declines, uses two phases.
+ * One attempt at a one-phase commit, which writes the versions of a transaction with one Raft entry and no locks. An
+ * attempt ends with the outcome, with the fallback of its plan, or with a new plan.
  */
 
-import { isPromise, NO_TS, type Ts, type ValueOrPromise } from '../../../base/index.ts';
+import { assert, defined, isPromise, NO_TS, type Ts, type ValueOrPromise } from '../../../base/index.ts';
 import type { Mutation } from '../../mvcc/commands/prewrite.ts';
 import type { RangeRead } from '../../mvcc/range-lock.ts';
 import { RegionError } from '../../raftstore/region-kv.ts';
-import { MAX_RESERVED_KEYS, type PrewriteReply, type RegionService } from '../../txn/region-service.ts';
+import type { PrewriteReply, RegionService } from '../../txn/region-service.ts';
 import { backOffAfterError, isRetryable, regionFailure } from '../failures.ts';
-import type { RangeLocks } from '../locks/range-locks.ts';
-import { MAX_REMOTE_VALUE_BYTES } from '../storage.ts';
+import type { CommitPlan } from './commit-plan.ts';
 import type { CommitResult, CommitState } from './commit-state.ts';
 import { TwoPhaseCommit } from './two-phase-commit.ts';
 
-/** The limit on the data of one request. Above it, the region would write locks anyway. */
-export const ONE_PC_MAX_BYTES = 4 << 20;
+type OnePhasePlan = Extract<CommitPlan, { protocol: 'one-phase' | 'reserved-one-phase' }>;
+type PlanAgain = (state: CommitState) => ValueOrPromise<CommitResult>;
 
 export class OnePhaseCommit {
   readonly #state: CommitState;
-  readonly #twoPhase: TwoPhaseCommit;
-  /** The commit_ts, if the client has chosen it and has validated the ranges up to it. */
-  #validatedTs: Ts | undefined;
+  readonly #plan: OnePhasePlan;
+  readonly #region: RegionService;
+  readonly #mutations: readonly Mutation[];
+  /** The ranges that the prewrite has to validate. */
+  readonly #reads: readonly RangeRead[] | undefined;
+  readonly #planAgain: PlanAgain;
 
-  constructor(state: CommitState) {
+  constructor(
+    state: CommitState,
+    plan: OnePhasePlan,
+    region: RegionService,
+    reads: readonly RangeRead[] | undefined,
+    planAgain: PlanAgain,
+  ) {
     this.#state = state;
-    this.#twoPhase = new TwoPhaseCommit(state);
+    this.#plan = plan;
+    this.#region = region;
+    this.#mutations = defined(state.small, 'only a small transaction commits in one phase');
+    this.#reads = reads;
+    this.#planAgain = planAgain;
   }
 
   run(): ValueOrPromise<CommitResult> {
-    const { context, committing, few } = this.#state;
-    const { sizeBytes, buffer, hasUnlockedInserts, sharesKeys, references } = committing;
-    const bytes = hasUnlockedInserts === true ? buffer.contentBytes : sizeBytes;
-    if (few === undefined || bytes > ONE_PC_MAX_BYTES || buffer.longestValue > MAX_REMOTE_VALUE_BYTES)
-      return this.#state.requireValueSizes().then(
-        () => this.#twoPhase.run(),
-        (error: unknown) => this.#twoPhase.abort(regionFailure(error)),
-      );
-    // Shoal's stores keep the versions of a one-phase commit in order, but a remote store may be TiKV.
-    if (references !== undefined || (sharesKeys === true && context.router.isRemote)) return this.#twoPhase.run();
-    const located = context.router.locate(few[0]!.key);
-    if (!isPromise(located)) return this.#commitStartingAtRegion(located, few);
-    return located.then(
-      (first) => this.#commitStartingAtRegion(first, few),
-      (error: unknown) => this.#twoPhase.abort(error),
-    );
-  }
-
-  #commitStartingAtRegion(first: RegionService, few: readonly Mutation[]): ValueOrPromise<CommitResult> {
-    const last = few[few.length - 1]!.key;
-    const { end } = first.range;
-    if (end !== undefined && last >= end) return this.#twoPhase.run();
-    if (this.#validatedTs !== undefined) return this.#prewrite(first, few, this.#validatedTs, undefined);
-    const { ranges } = this.#state.committing;
-    const reads = ranges?.needsValidation === true ? ranges.readsForPrewrite([first]) : undefined;
-    if (ranges?.needsValidation === true && reads === undefined) return this.#validateFirst(first, few, ranges);
-    const minCommitTs = this.#state.context.oracle.getTs();
-    if (!isPromise(minCommitTs)) return this.#prewrite(first, few, minCommitTs, reads);
+    const { validatedTs, context } = this.#state;
+    if (validatedTs === undefined && this.#plan.protocol === 'reserved-one-phase') return this.#reserveAndValidate();
+    this.#state.enter('one-phase');
+    if (validatedTs !== undefined) return this.#prewrite(validatedTs, undefined);
+    const minCommitTs = context.oracle.getTs();
+    if (!isPromise(minCommitTs)) return this.#prewrite(minCommitTs, this.#reads);
     return minCommitTs.then(
-      (late) => this.#prewrite(first, few, late, reads),
-      (error: unknown) => this.#twoPhase.abort(regionFailure(error)),
+      (late) => this.#prewrite(late, this.#reads),
+      (error: unknown) => this.#abort(regionFailure(error)),
     );
   }
 
   /** Chooses the commit_ts for ranges that the prewrite cannot validate (`../../txn/commit-reservations.ts`). */
-  async #validateFirst(region: RegionService, few: readonly Mutation[], ranges: RangeLocks): Promise<CommitResult> {
-    if (!ranges.combinesRequests || few.length > MAX_RESERVED_KEYS) return this.#twoPhase.run();
+  async #reserveAndValidate(): Promise<CommitResult> {
+    const state = this.#state;
+    const ranges = defined(state.committing.ranges, 'a commit is reserved in order to validate ranges');
+    state.enter('reserving');
     try {
-      const [reservedTs, nowTs] = await Promise.all([
-        this.#reserveCommitTs(region, few),
-        this.#state.context.oracle.getTs(),
-      ]);
+      const [reservedTs, nowTs] = await Promise.all([this.#reserveCommitTs(), state.context.oracle.getTs()]);
       // If an earlier attempt has committed, only a one-phase prewrite reports its commit_ts.
-      if (reservedTs !== NO_TS || this.#state.isOpen) {
+      if (reservedTs !== NO_TS || state.mayHaveCommitted) {
         const commitTs = reservedTs > nowTs ? reservedTs : nowTs;
         await ranges.validate(commitTs);
-        this.#validatedTs = commitTs;
+        state.validatedTs = commitTs;
       }
     } catch (error) {
-      return this.#twoPhase.abort(regionFailure(error));
+      return this.#abort(regionFailure(error));
     }
-    return this.#validatedTs === undefined ? this.#twoPhase.run() : this.run();
+    return state.validatedTs === undefined ? this.#fallBack() : this.#retry();
   }
 
-  async #reserveCommitTs(region: RegionService, few: readonly Mutation[]): Promise<Ts> {
+  async #reserveCommitTs(): Promise<Ts> {
     const { context, committing, primary } = this.#state;
-    const keys = few.map(({ key }) => key);
+    const keys = this.#mutations.map(({ key }) => key);
+    const lockTtlMs = this.#state.lockTtlMs(this.#mutations);
     try {
-      return await region.reserveCommit({
-        keys,
-        primary,
-        startTs: committing.startTs,
-        lockTtlMs: this.#state.lockTtlMs(few),
-      });
+      return await this.#region.reserveCommit({ keys, primary, startTs: committing.startTs, lockTtlMs });
     } catch (error) {
       if (!isRetryable(error)) throw error;
-      context.router.onRequestFailed(region, error);
+      context.router.onRequestFailed(this.#region, error);
       return NO_TS;
     }
   }
 
-  #prewrite(
-    region: RegionService,
-    few: readonly Mutation[],
-    minCommitTs: Ts,
-    reads: readonly RangeRead[] | undefined,
-  ): ValueOrPromise<CommitResult> {
+  #prewrite(minCommitTs: Ts, reads: readonly RangeRead[] | undefined): ValueOrPromise<CommitResult> {
+    const { validatedTs } = this.#state;
     let reply: ValueOrPromise<PrewriteReply>;
     try {
-      reply = region.prewrite(
-        this.#state.request(few, { tryOnePc: true, minCommitTs, reads, validatedTs: this.#validatedTs }),
-      );
+      const request = this.#state.request(this.#mutations, { tryOnePc: true, minCommitTs, reads, validatedTs });
+      reply = this.#region.prewrite(request);
     } catch (error) {
-      return this.#onPrewriteError(region, error);
+      return this.#onPrewriteError(error);
     }
-    if (!isPromise(reply)) return this.#onPrewriteReply(region, reply);
+    if (!isPromise(reply)) return this.#onPrewriteReply(reply);
     return reply.then(
-      (late) => this.#onPrewriteReply(region, late),
-      (error: unknown) => this.#onPrewriteError(region, error),
+      (late) => this.#onPrewriteReply(late),
+      (error: unknown) => this.#onPrewriteError(error),
     );
   }
 
-  #onPrewriteReply(region: RegionService, reply: PrewriteReply): ValueOrPromise<CommitResult> {
+  #onPrewriteReply(reply: PrewriteReply): ValueOrPromise<CommitResult> {
+    const state = this.#state;
+    const { ranges } = state.committing;
     if (reply.kind === 'one-pc') {
-      this.#state.committing.ranges?.onRegionCommitted(region.range);
-      return { commitTs: reply.commitTs };
+      ranges?.onRegionCommitted?.(this.#region.range);
+      return state.committedAt(reply.commitTs);
     }
+    if (reply.kind === 'prewritten') return this.#fallBack();
     if (reply.kind === 'max-timestamp-not-synced')
-      return this.#retryAfter(this.#state.backOff.wait('max-timestamp', 'a new leader'));
-    if (reply.kind === 'failed' && this.#state.shouldWaitForLocks(reply.errors))
-      return this.#retryAfter(this.#state.resolveLocks(reply.errors));
-    if (reply.kind !== 'failed') return this.#twoPhase.run();
+      return this.#retryAfter(state.backOff.wait('max-timestamp', 'a new leader'));
+    if (state.shouldWaitForLocks(reply.errors)) return this.#retryAfter(state.resolveLocks(reply.errors));
     const [error] = reply.errors;
+    assert(error !== undefined, 'a failed prewrite names an error');
     // A duplicate of the request could still commit once the lock is gone, unless a rollback record prevents it.
-    const isPassing = error?.kind === 'key-is-locked' || error?.kind === 'range-locked';
-    if ((isPassing || this.#state.committing.ranges?.needsValidation === true) && this.#state.context.router.isRemote)
-      this.#state.isOpen = true;
-    return this.#twoPhase.abort(this.#state.failureOf(error!));
+    const isTemporary = error.kind === 'key-is-locked' || error.kind === 'range-locked';
+    if ((isTemporary || ranges?.needsValidation === true) && state.context.traits.mayRepeatRequests)
+      state.mayHaveCommitted = true;
+    return this.#abort(state.failureOf(error));
   }
 
-  async #onPrewriteError(region: RegionService, error: unknown): Promise<CommitResult> {
+  async #onPrewriteError(error: unknown): Promise<CommitResult> {
     this.#state.noteFailure(error, true);
     // TiKV's Raft entry holds each key up to three times, so a transaction of long keys may not fit into one.
-    if (error instanceof RegionError && error.kind === 'raft-entry-too-large') return this.#twoPhase.run();
-    if (!isRetryable(error)) return this.#twoPhase.abort(regionFailure(error));
-    this.#state.context.router.onRequestFailed(region, error);
+    if (error instanceof RegionError && error.kind === 'raft-entry-too-large') return this.#fallBack();
+    if (!isRetryable(error)) return this.#abort(regionFailure(error));
+    this.#state.context.router.onRequestFailed(this.#region, error);
     return this.#retryAfter(backOffAfterError(error, this.#state.backOff));
   }
 
@@ -152,8 +134,21 @@ export class OnePhaseCommit {
     try {
       await wait;
     } catch (error) {
-      return this.#twoPhase.abort(error);
+      return this.#abort(error);
     }
-    return this.run();
+    return this.#retry();
+  }
+
+  #retry(): ValueOrPromise<CommitResult> {
+    this.#state.enter('planning');
+    return this.#planAgain(this.#state);
+  }
+
+  #fallBack(): Promise<CommitResult> {
+    return new TwoPhaseCommit(this.#state).run(this.#plan.fallback, this.#reads);
+  }
+
+  #abort(error: unknown): Promise<CommitResult> {
+    return new TwoPhaseCommit(this.#state).abort(error);
   }
 }

@@ -9,7 +9,9 @@
  */
 
 import {
+  assert,
   chain,
+  defined,
   type Key,
   type KeyRange,
   messageOf,
@@ -30,19 +32,10 @@ import { dropLocks } from '../locks/release-locks.ts';
 import { lockedRanges } from '../prepared-transactions.ts';
 import { endOfBatch, forEachRegion, inKeyBatches, inParallel, runYielding, withRegionOf } from '../region-groups.ts';
 import { resolveLocksIn } from '../resolve-regions.ts';
-import { type PreparedLocks, TransactionError } from '../storage.ts';
+import { TransactionError } from '../storage.ts';
+import type { PrewriteBatchLimits } from '../traits/store-traits.ts';
 import type { CommitResult, CommitState, CommittingTransaction } from './commit-state.ts';
 import { lockingKeys } from './mutations.ts';
-
-/** TiDB's bounds for async commit: every secondary is listed in the primary's lock. */
-const ASYNC_COMMIT_MAX_KEYS = 256;
-const ASYNC_COMMIT_MAX_KEY_BYTES = 4096;
-/**
- * The size of one prewrite request, the number of requests that are sent together, and the number of such chunks that a
- * large transaction has in flight. TiKV gets requests of client-go's size.
- */
-const BATCH_LIMITS = { keys: 512, bytes: 128 * 1024, atOnce: 16, chunkRequests: 1, chunks: 8 };
-const TIKV_BATCH_LIMITS = { keys: 1024, bytes: 16 * 1024, atOnce: 16, chunkRequests: 16, chunks: 1 };
 
 /**
  * A large transaction waits this long for the cleanup of its locks. This is backpressure for a client that sends one large
@@ -70,7 +63,7 @@ interface RegionBatch {
 
 export class TwoPhaseCommit implements HeartBeatSender {
   readonly #state: CommitState;
-  readonly #batchLimits: typeof BATCH_LIMITS;
+  readonly #batchLimits: PrewriteBatchLimits;
   /** The keys that a small transaction may have locked by now. */
   #prewritten: Key[] = [];
   /** The regions to which prewrites were sent. */
@@ -83,82 +76,79 @@ export class TwoPhaseCommit implements HeartBeatSender {
 
   constructor(state: CommitState) {
     this.#state = state;
-    this.#batchLimits = state.context.isTikv ? TIKV_BATCH_LIMITS : BATCH_LIMITS;
+    this.#batchLimits = state.context.traits.prewriteBatches;
   }
 
-  async run(): Promise<CommitResult> {
+  /** `reads` are the ranges that the prewrites of an async commit validate. */
+  async run(protocol: 'async' | 'two-phase' | 'large-two-phase', reads?: readonly RangeRead[]): Promise<CommitResult> {
+    assert((protocol === 'large-two-phase') === (this.#state.large !== undefined), 'the protocol suits the size');
+    this.#state.enter('prewriting');
     const { sizeBytes, isPessimistic, hasUnlockedInserts } = this.#state.committing;
     // A pessimistic transaction keeps its locks alive itself, if it has any.
-    const isLarge = hasUnlockedInserts === true || (sizeBytes > HEARTBEAT_THRESHOLD_BYTES && !isPessimistic);
-    if (isLarge) this.#state.context.heartBeats.add(this);
+    const sendsHeartBeats = hasUnlockedInserts || (sizeBytes > HEARTBEAT_THRESHOLD_BYTES && !isPessimistic);
+    if (sendsHeartBeats) this.#state.context.heartBeats.add(this);
     try {
-      return await this.#commitInBatches();
+      return await this.#commit(protocol === 'async', reads);
     } finally {
-      if (isLarge) this.#state.context.heartBeats.delete(this);
+      if (sendsHeartBeats) this.#state.context.heartBeats.delete(this);
       if (this.#rejectedCommitTsCount > 0)
         this.#state.context.heartBeats.prioritized.delete(this.#state.committing.startTs);
     }
   }
 
   /** Runs the prewrite of a two-phase commit, and stops there. */
-  async prepare(record: (locks: PreparedLocks) => Promise<void>): Promise<void> {
-    const { context, committing, primary, few, many } = this.#state;
-    const mutations = few ?? many!;
+  async prepare(): Promise<CommitResult> {
+    const { context, committing, primary, mutations } = this.#state;
+    const { startTs } = committing;
+    const record = defined(committing.recordPrepared, 'a prepared transaction is recorded');
+    this.#state.enter('prewriting');
     try {
-      await this.#state.requireValueSizes();
-      const ranges = await lockedRanges(context, mutations);
-      await record({ startTs: committing.startTs, primary, keyCount: mutations.length, ranges });
+      this.#state.requireValueSizes();
+      await record({ startTs, primary, keyCount: mutations.length, ranges: await lockedRanges(context, mutations) });
       await this.#prewriteChunks({ isAsync: false, minCommitTs: NO_TS });
     } catch (error) {
-      await this.abort(regionFailure(error));
+      return this.abort(regionFailure(error));
     }
+    this.#state.enter('prepared');
+    return { commitTs: startTs };
   }
 
-  async #commitInBatches(): Promise<CommitResult> {
-    let minCommitTs: Ts | undefined;
-    this.#prewritten = [];
+  async #commit(isAsync: boolean, reads: readonly RangeRead[] | undefined): Promise<CommitResult> {
+    let asyncTs: Ts | undefined;
     try {
-      const fits = this.#fitsAsyncCommit();
-      const validates = this.#state.committing.ranges?.needsValidation === true;
-      const reads = fits && validates ? await this.#readsToValidate() : undefined;
-      const isAsync = fits && (!validates || reads !== undefined);
-      const lowest = isAsync ? await this.#state.context.oracle.getTs() : NO_TS;
-      minCommitTs = await this.#prewriteChunks({ isAsync, minCommitTs: lowest, reads });
+      this.#state.requireValueSizes();
+      const minCommitTs = isAsync ? await this.#state.context.oracle.getTs() : NO_TS;
+      asyncTs = await this.#prewriteChunks({ isAsync, minCommitTs, reads });
     } catch (error) {
       return this.abort(regionFailure(error));
     }
     if (!this.#hasLocks) {
+      this.#state.enter('only-checked');
       this.#state.committing.buffer.release();
       return { commitTs: this.#state.committing.startTs };
     }
-    const committed = minCommitTs === undefined ? await this.#commitPrimary() : { commitTs: minCommitTs };
+    const committed = asyncTs === undefined ? await this.#commitPrimary() : this.#state.committedAt(asyncTs);
     const { background, timers } = this.#state.context;
     const finished = this.#commitAll(committed.commitTs).catch(reportIfBug);
-    if (this.#state.many === undefined)
-      this.#state.committing.ranges?.deferReleaseToCommits([...this.#prewrittenRegions], finished);
+    if (this.#state.large === undefined)
+      this.#state.committing.ranges?.deferReleaseToCommits?.([...this.#prewrittenRegions], finished);
     await background.run(() => finished);
-    if (this.#state.many !== undefined) await withTimeout(timers, SECONDARIES_WAIT_MS, finished);
+    if (this.#state.large !== undefined) await withTimeout(timers, SECONDARIES_WAIT_MS, finished);
     return committed;
-  }
-
-  async #readsToValidate(): Promise<readonly RangeRead[] | undefined> {
-    const { committing, few = [] } = this.#state;
-    if (committing.ranges?.combinesRequests !== true) return undefined;
-    return committing.ranges.readsForPrewrite((await this.#batches(few)).map(({ region }) => region));
   }
 
   /** Returns the commit_ts of an async commit, or undefined for an ordinary two-phase commit. */
   async #prewriteChunks(mode: PrewriteMode): Promise<Ts | undefined> {
-    if (this.#state.few !== undefined) return this.#prewriteAll(this.#state.few, mode, this.#prewritten);
-    const many = this.#state.many!;
+    if (this.#state.small !== undefined) return this.#prewriteAll(this.#state.small, mode, this.#prewritten);
+    const large = this.#state.large!;
     const { keys, bytes, chunkRequests, chunks } = this.#batchLimits;
     let sent = 0;
     await runYielding(this.#state.context.timers, chunks, () => {
-      if (sent === many.length) return undefined;
+      if (sent === large.length) return undefined;
       this.#state.checkInterrupted();
       const from = sent;
-      sent = many.endOfPiece(from, keys * chunkRequests, bytes * chunkRequests);
-      return this.#prewriteAll(many.slice(from, sent), mode).then(() => undefined);
+      sent = large.endOfPiece(from, keys * chunkRequests, bytes * chunkRequests);
+      return this.#prewriteAll(large.slice(from, sent), mode).then(() => undefined);
     });
     return undefined;
   }
@@ -209,7 +199,7 @@ export class TwoPhaseCommit implements HeartBeatSender {
    */
   async #waitForRangeLock(error: KeyError): Promise<void> {
     const { untilWritable } = this.#state.committing;
-    if (error.kind !== 'range-locked' || this.#state.many === undefined || untilWritable === undefined)
+    if (error.kind !== 'range-locked' || this.#state.large === undefined || untilWritable === undefined)
       throw this.#state.failureOf(error);
     this.#rangeLockWaits = this.#rangeLockWaits.then(() => untilWritable(error.key));
     await this.#rangeLockWaits;
@@ -217,6 +207,7 @@ export class TwoPhaseCommit implements HeartBeatSender {
 
   /** The point of no return of a two-phase commit. */
   async #commitPrimary(): Promise<CommitResult> {
+    this.#state.enter('committing-primary');
     const { startTs } = this.#state.committing;
     const backOff = newBackOff(this.#state.context, MAX_COMMIT_BACK_OFF_MS, () => this.#state.checkInterrupted());
     // A commit whose response was lost may have succeeded, so it is retried with the same timestamp.
@@ -240,14 +231,14 @@ export class TwoPhaseCommit implements HeartBeatSender {
       if (done.kind === 'ok') {
         this.#isPrimaryCommitted = true;
         this.#markRegionCommitted(region);
-        return { commitTs };
+        return this.#state.committedAt(commitTs);
       }
       if (done.error.kind === 'commit-ts-expired') {
         this.#rejectedCommitTsCount++;
         commitTs = undefined;
         continue;
       }
-      this.#state.isOpen = mayHaveWritten(done.error);
+      this.#state.mayHaveCommitted = mayHaveWritten(done.error);
       return this.abort(keyFailure(done.error));
     }
   }
@@ -257,7 +248,7 @@ export class TwoPhaseCommit implements HeartBeatSender {
     const isRepeated = this.#rejectedCommitTsCount > 0;
     if (isRepeated) await this.#claimPriority();
     // Skip one timestamp, which a store may already have chosen as another transaction's commit_ts.
-    if (sharesKeys === true) await this.#state.context.oracle.getTs();
+    if (sharesKeys) await this.#state.context.oracle.getTs();
     // The check of the foreign keys holds for every later timestamp.
     const commitTs = await ((isRepeated ? undefined : references?.validate()) ?? this.#state.context.oracle.getTs());
     if (bound !== undefined && commitTs > bound.allowedUntil) await bound.allow(commitTs);
@@ -277,17 +268,18 @@ export class TwoPhaseCommit implements HeartBeatSender {
 
   #markRegionCommitted({ range }: RegionService): void {
     const { ranges } = this.#state.committing;
-    if (ranges?.combinesRequests === true) ranges.onRegionCommitted(range);
+    if (ranges?.combinesRequests === true) ranges.onRegionCommitted?.(range);
   }
 
   /** Commits the remaining keys. */
   #commitAll(commitTs: Ts): Promise<void> {
-    const { many, context, committing, primary } = this.#state;
+    const { large, context, committing, primary } = this.#state;
     const { startTs } = committing;
+    assert(this.#state.isCommitted, 'secondary keys are committed only after the outcome is decided');
     committing.buffer.release();
-    if (many !== undefined) return resolveLocksIn(context, [...this.#prewrittenRegions], { startTs, commitTs });
+    if (large !== undefined) return resolveLocksIn(context, [...this.#prewrittenRegions], { startTs, commitTs });
     const backOff = newBackOff(context, MAX_COMMIT_BACK_OFF_MS);
-    const isSecondary = context.router.isRemote && !context.isTikv;
+    const isSecondary = context.traits.marksSecondaryCommits;
     const left = this.#keys().filter((key) => !this.#isPrimaryCommitted || key !== primary);
     return inKeyBatches(context, left, (keys) =>
       forEachRegion(context, keys, backOff, (region, group) =>
@@ -306,13 +298,17 @@ export class TwoPhaseCommit implements HeartBeatSender {
 
   /** Rolls back and throws, unless the transaction turns out to be committed. */
   async abort(error: unknown): Promise<CommitResult> {
-    if (this.#state.isOpen) {
+    this.#state.enter('failing');
+    if (this.#state.mayHaveCommitted) {
       const commitTs = await this.#resolveOutcome(error);
       if (commitTs !== undefined) {
+        const committed = this.#state.committedAt(commitTs);
         await this.#state.context.background.run(() => this.#commitAll(commitTs));
-        return { commitTs };
+        return committed;
       }
+      this.#state.mayHaveCommitted = false;
     }
+    this.#state.enter('aborted');
     try {
       // An interrupted statement does not wait for the rollback.
       await (this.#state.isInterrupted ? this.#state.context.background.run(() => this.#rollBack()) : this.#rollBack());
@@ -335,33 +331,26 @@ export class TwoPhaseCommit implements HeartBeatSender {
     ).catch(reportIfBug);
     if (done?.kind === 'ok') return undefined;
     if (done?.error.kind === 'committed') return done.error.commitTs;
+    this.#state.enter('undetermined');
     throw new TransactionError('undetermined', `the outcome of the commit is not known: ${messageOf(cause)}`);
   }
 
   async #rollBack(): Promise<void> {
+    assert(this.#state.isAborted, 'locks are rolled back only if the transaction cannot commit any more');
     const { startTs } = this.#state.committing;
     const backOff = newBackOff(this.#state.context, MAX_CLEAN_UP_BACK_OFF_MS);
     const rollBack = (piece: readonly Key[]): Promise<void> =>
       forEachRegion(this.#state.context, piece, backOff, (region, keys) => region.batchRollback({ keys, startTs }));
-    const { context, committing, many, primary } = this.#state;
+    const { context, committing, large, primary } = this.#state;
     committing.buffer.release();
-    await inKeyBatches(context, many === undefined ? this.#prewritten : [primary], rollBack);
+    await inKeyBatches(context, large === undefined ? this.#prewritten : [primary], rollBack);
     await unlock(committing, backOff);
-    if (many !== undefined) await resolveLocksIn(context, [...this.#prewrittenRegions], { startTs, commitTs: NO_TS });
-  }
-
-  #fitsAsyncCommit(): boolean {
-    const { sharesKeys, references } = this.#state.committing;
-    if (sharesKeys === true || references !== undefined) return false;
-    if (this.#state.few === undefined || this.#state.few.length > ASYNC_COMMIT_MAX_KEYS) return false;
-    let keyBytes = 0;
-    for (const { key } of this.#state.few) keyBytes += key.length;
-    return keyBytes <= ASYNC_COMMIT_MAX_KEY_BYTES;
+    if (large !== undefined) await resolveLocksIn(context, [...this.#prewrittenRegions], { startTs, commitTs: NO_TS });
   }
 
   /** Returns the keys that a small transaction locks. */
   #keys(): readonly Key[] {
-    return lockingKeys(this.#state.few ?? []);
+    return lockingKeys(this.#state.small ?? []);
   }
 
   /** Only the primary's lock lists the others; the others carry an empty list. */

@@ -92,7 +92,6 @@ export class LocalReads {
 
 /** The router of one snapshot. It prefers batches from its first remote read on. */
 class LocalReadRouter implements RegionRouter {
-  readonly isRemote = true;
   readonly hasShortcuts = true;
   readonly #reads: LocalReads;
   readonly #leaders: RegionRouter;

@@ -4,12 +4,12 @@
  */
 
 import {
+  type ActiveFeatures,
+  assert,
   chain,
   isPromise,
   type Key,
-  maxOfTs,
   NO_TS,
-  nextKey,
   type Ts,
   type ValueOrPromise,
 } from '../../../base/index.ts';
@@ -27,10 +27,10 @@ import {
   type Transaction,
   TransactionError,
 } from '../storage.ts';
-import { bypassSharedLock, SHARED_MIN_COMMIT_TS, sharedLockIn } from '../tikv-locks/lock-probe.ts';
+import { SHARED_MIN_COMMIT_TS } from '../tikv-locks/lock-probe.ts';
 import { lockBatchAt } from './lock-batch.ts';
 import type { LockWaiter, WaitLimit } from './lock-waiter.ts';
-import type { RangeLocks, RangeLocksDependencies } from './range-locks.ts';
+import type { RangeLocks } from './range-locks.ts';
 import { releaseLocks } from './release-locks.ts';
 import { TentativeLocks } from './tentative-locks.ts';
 
@@ -56,24 +56,44 @@ export interface LockingTransaction
   yieldPoint(): Promise<void>;
 }
 
-/** What the key locks need of `TransactionLocks`. */
-interface LockOwner extends RangeLocksDependencies {
+/** What the key locks and the range locks need of `TransactionLocks`. */
+export interface LockOwner {
+  readonly context: ClientContext;
+  readonly waiter: LockWaiter;
+  readonly features: ActiveFeatures;
+  readonly sharesKeys: boolean;
   readonly transaction: LockingTransaction;
   readonly buffer: Membuffer;
   readonly writesNewKeys: boolean;
+  openKeyLocks(): KeyLocks;
   openRangeLocks(): RangeLocks;
   /** Returns the write intents that the request for the lock on `key` should carry. */
   intentsToAttach(region: RegionService, key: Key, options: LockOptions): AttachedIntents | undefined;
 }
 
-interface LockOperation {
+export interface LockOperation {
   readonly keys: readonly Key[];
   readonly options: LockOptions;
   readonly patience: WaitLimit;
   readonly locked: Key[];
   readonly values: Map<Key, Uint8Array>;
-  /** Set for shared locks on TiKV. It collects the keys that other readers hold, with the for_update_ts of their locks. */
+  /** Set for shared locks if there are `SharedKeyLocks`. It collects the keys that other readers hold, with the for_update_ts of their locks. */
   readonly readers?: Map<Key, Ts> | undefined;
+}
+
+/** Shared locks on stores whose only lock is the exclusive lock of a key. */
+export interface SharedKeyLocks {
+  /** Returns whether the transaction holds the key's lock with the mark that lets other readers pass. */
+  isMarked(key: Key): boolean;
+  /** `heldAt` is the for_update_ts of the lock that the transaction had before. */
+  onLocked(key: Key, heldAt: Ts | undefined, locking: LockOperation): void;
+  onUnlocked(key: Key): void;
+  /** Returns whether the operation should not wait for a reader, so that its first request must not wait at all. */
+  passesReaders(locking: LockOperation): boolean;
+  /** Replaces a reply that names a reader's lock, if the operation passes it. */
+  passReader(sent: ValueOrPromise<PessimisticLockReply>, locking: LockOperation): ValueOrPromise<PessimisticLockReply>;
+  /** Adds the keys that other readers hold to the result, and those that were not requested after the first of them. */
+  join(locking: LockOperation): Promise<LockResult>;
 }
 
 export class KeyLocks implements LockPrefetcher {
@@ -85,21 +105,21 @@ export class KeyLocks implements LockPrefetcher {
   readonly #waiter: LockWaiter;
   /** Locked keys with the for_update_ts of their locks. */
   #locked: Map<Key, Ts> | undefined;
-  /** The locked keys whose locks are marked as shared. */
-  #sharedLockKeys: Set<Key> | undefined;
+  readonly #shared: SharedKeyLocks | undefined;
   #primary: Key | undefined;
   #tentative: TentativeLocks | undefined;
   #forUpdateTs: Ts;
   /** The committed values of recently locked keys. Null means that the key does not exist. */
   #cachedValues: Map<Key, Uint8Array | null> | undefined;
 
-  constructor(owner: LockOwner) {
+  constructor(owner: LockOwner, shared: SharedKeyLocks | undefined) {
     this.#owner = owner;
     this.#context = owner.context;
     this.#transaction = owner.transaction;
     this.#startTs = owner.transaction.startTs;
     this.#buffer = owner.buffer;
     this.#waiter = owner.waiter;
+    this.#shared = shared;
     this.#forUpdateTs = this.#startTs;
   }
 
@@ -133,29 +153,17 @@ export class KeyLocks implements LockPrefetcher {
       patience: this.#waiter.waitLimit(options.waitTimeoutMs, options.skipLocked ? options.forUpdateTs : undefined),
       locked: [],
       values: options.returnValues === true ? new Map() : (NO_VALUES as Map<Key, Uint8Array>),
-      readers: options.isShared === true && this.#context.isTikv ? new Map() : undefined,
+      readers: options.isShared === true && this.#shared !== undefined ? new Map() : undefined,
     };
     this.advanceForUpdateTs(options.forUpdateTs);
     if (this.#transaction.mode === 'optimistic') return this.#lockOptimistically(locking);
-    const few = keys.length > 1 && this.#context.router.prefersBatches ? 1 : MAX_UNBATCHED_LOCK_KEYS;
+    const maxUnbatched = keys.length > 1 && this.#context.router.prefersBatches ? 1 : MAX_UNBATCHED_LOCK_KEYS;
     const done =
-      keys.length > few && mayLockInBatch(options) ? this.#lockInBatches(locking) : this.#lockKeysFromIndex(locking, 0);
-    const { readers } = locking;
-    return readers === undefined ? done : chain(done, () => this.#joinSharedLocks(locking, readers));
-  }
-
-  /** Adds the keys that other readers hold to the result, and those that were not requested after the first of them. */
-  async #joinSharedLocks(locking: LockOperation, readers: ReadonlyMap<Key, Ts>): Promise<LockResult> {
-    const { options, locked, values } = locking;
-    if (readers.size === 0) return { locked, values };
-    const { forUpdateTs: readTs, waitTimeoutMs, returnValues, onlyIfExists } = options;
-    const own = new Set(locked);
-    const keys = locking.keys.filter((key) => (encounteredSharedLock(locking) ? !own.has(key) : readers.has(key)));
-    const lockedTs = [...readers.values()].reduce(maxOfTs);
-    await this.#owner.openRangeLocks().joinSharedLocks(keys, lockedTs, { readTs, waitTimeoutMs });
-    if (returnValues === true)
-      for (const [key, value] of await this.#transaction.currentReader(readTs).batchGet(keys)) values.set(key, value);
-    return { locked: locked.concat(onlyIfExists === true ? keys.filter((key) => values.has(key)) : keys), values };
+      keys.length > maxUnbatched && mayLockInBatch(options)
+        ? this.#lockInBatches(locking)
+        : this.#lockKeysFromIndex(locking, 0);
+    const shared = this.#shared;
+    return shared === undefined || locking.readers === undefined ? done : chain(done, () => shared.join(locking));
   }
 
   /**
@@ -227,17 +235,9 @@ export class KeyLocks implements LockPrefetcher {
     return undefined;
   }
 
-  #recordLock(key: Key, forUpdateTs: Ts, { readers }: LockOperation): void {
+  #recordLock(key: Key, forUpdateTs: Ts, locking: LockOperation): void {
     const locked = this.#locked ?? this.#initializePrimaryLock(key);
-    if (readers !== undefined && !locked.has(key)) {
-      this.#sharedLockKeys ??= new Set();
-      this.#sharedLockKeys.add(key);
-    } else if (readers === undefined && this.#sharedLockKeys?.delete(key) === true) {
-      // The upgrade has raised the lock's for_update_ts, so it would not reveal that the shared lock had been lost.
-      this.#owner
-        .openRangeLocks()
-        .held.add({ range: { start: key, end: nextKey(key) }, mode: 'shared' }, locked.get(key)!);
-    }
+    this.#shared?.onLocked(key, locked.get(key), locking);
     locked.set(key, forUpdateTs);
   }
 
@@ -281,7 +281,7 @@ export class KeyLocks implements LockPrefetcher {
    * lock. If a remote region has lost it, the commit finds that out.
    */
   #useCachedValue(key: Key, { values }: LockOperation): boolean {
-    if (!this.#remembersValues) return false;
+    if (!this.#context.traits.cachesLockedValues) return false;
     const own = this.#buffer.get(key);
     const value = own === undefined ? this.#cachedValues?.get(key) : own.value;
     if (value === undefined) return false;
@@ -292,13 +292,8 @@ export class KeyLocks implements LockPrefetcher {
     return true;
   }
 
-  get #remembersValues(): boolean {
-    const { router, isTikv } = this.#context;
-    return router.isRemote ? !isTikv : router.hasShortcuts === true;
-  }
-
   #cacheValue(key: Key, value: Uint8Array | undefined): void {
-    if (!this.#remembersValues || (value?.length ?? 0) > MAX_CACHED_VALUE_BYTES) return;
+    if (!this.#context.traits.cachesLockedValues || (value?.length ?? 0) > MAX_CACHED_VALUE_BYTES) return;
     this.#cachedValues ??= new Map();
     if (this.#cachedValues.size === MAX_CACHED_VALUES) this.#cachedValues.clear();
     this.#cachedValues.set(key, value ?? null);
@@ -306,7 +301,7 @@ export class KeyLocks implements LockPrefetcher {
 
   /** Only a request with a newer for_update_ts rewrites a lock, and with it the mark that lets other readers pass. */
   #isUpgrade(key: Key, { readers }: LockOperation): boolean {
-    return readers === undefined && this.#sharedLockKeys?.has(key) === true;
+    return readers === undefined && this.#shared?.isMarked(key) === true;
   }
 
   #isLockedOrWritten(key: Key, locking?: LockOperation): boolean {
@@ -365,18 +360,15 @@ export class KeyLocks implements LockPrefetcher {
     let metRangeLock = false;
     let attached: AttachedIntents | undefined;
     // Not every store reports a wait that has ended, so the first request does not wait if the caller needs to know.
-    // TiKV would also make a reader or a duplicate check wait for another reader.
-    const { readers, options } = locking;
-    const checksDuplicate = options.shouldNotExist === true && this.#context.isTikv;
-    let probes = options.failsIfChanged === true || readers !== undefined || checksDuplicate;
+    const { options } = locking;
+    let probes = options.failsIfChanged === true || this.#shared?.passesReaders(locking) === true;
     const reply = this.#waiter.request<Extract<PessimisticLockReply, { kind: 'locked' }>>({
       key,
       patience: locking.patience,
       send: (region, waitMs, keepsPlace) => {
         attached = options.intentsFor && this.#owner.intentsToAttach(region, key, options);
         const sent = region.pessimisticLock(this.#lockRequest(key, locking, keepsPlace, attached), probes ? 0 : waitMs);
-        if (checksDuplicate) return chain(sent, (late) => this.#checkDuplicateUnderSharedLock(late));
-        return readers === undefined ? sent : chain(sent, (late) => bypassSharedLock(late, readers));
+        return this.#shared?.passReader(sent, locking) ?? sent;
       },
       modeAt: singleKeyLockMode,
       blocked: (kind) => {
@@ -385,7 +377,7 @@ export class KeyLocks implements LockPrefetcher {
       },
       mayHold: () => {
         mayHold = true;
-        if (attached !== undefined) this.#owner.openRangeLocks().onWritesRolledBack();
+        if (attached !== undefined) this.#owner.openRangeLocks().onWritesRolledBack?.();
       },
     });
     if (!isPromise(reply)) return reply && this.#onLockReply(key, locking, reply);
@@ -394,7 +386,7 @@ export class KeyLocks implements LockPrefetcher {
         if (late === undefined) return undefined;
         if (this.#transaction.isFinished) return this.#releaseLocksGrantedAfterEnd([key]);
         if (attached !== undefined && late.kind === 'locked')
-          this.#owner.openRangeLocks().setEarlyIntents(attached.keys.slice(0, late.attachedCount ?? 0));
+          this.#owner.openRangeLocks().setEarlyIntents?.(attached.keys.slice(0, late.attachedCount ?? 0));
         this.#onLockReply(key, locking, late);
         if (metRangeLock && locking.options.failsIfChanged === true)
           throw new TransactionError('write-conflict', 'the key was locked after a wait for a range lock', key);
@@ -404,15 +396,6 @@ export class KeyLocks implements LockPrefetcher {
         if (mayHold && this.#locked?.has(key) !== true) await this.#releaseInBackground([key]);
         throw error;
       });
-  }
-
-  /** Turns the reply for an existing key that a reader holds into that for a duplicate. */
-  async #checkDuplicateUnderSharedLock(reply: PessimisticLockReply): Promise<PessimisticLockReply> {
-    const lock = sharedLockIn(reply);
-    if (lock === undefined) return reply;
-    const { key, forUpdateTs } = lock;
-    const value = await this.#transaction.currentReader(maxOfTs(forUpdateTs, this.#forUpdateTs)).get(key);
-    return value === undefined ? reply : { kind: 'failed', error: { kind: 'already-exist', key } };
   }
 
   #onLockReply(key: Key, locking: LockOperation, reply: PessimisticLockReply): void {
@@ -442,6 +425,7 @@ export class KeyLocks implements LockPrefetcher {
   }
 
   #initializePrimaryLock(primary: Key): Map<Key, Ts> {
+    assert(this.#transaction.mode === 'pessimistic', 'only a pessimistic transaction holds locks');
     this.#locked = new Map();
     this.#primary = primary;
     this.#context.heartBeats.add(this.#transaction);
@@ -476,7 +460,7 @@ export class KeyLocks implements LockPrefetcher {
       returnValues: options.returnValues === true,
       lockOnlyIfExists: options.onlyIfExists === true,
       allowLockWithConflict: !skipsChangedKeys(options),
-      isSentOnce: this.#context.router.trustsHints === true,
+      isSentOnce: this.#context.traits.sendsLocksOnce,
       keepsPlace,
       attached,
     };
@@ -507,7 +491,7 @@ export class KeyLocks implements LockPrefetcher {
     for (const key of free) {
       locked.delete(key);
       this.#cachedValues?.delete(key);
-      this.#sharedLockKeys?.delete(key);
+      this.#shared?.onUnlocked(key);
     }
     if (locked.size === 0) {
       this.#locked = undefined;
@@ -592,7 +576,7 @@ function singleKeyLockMode(): 'key' {
 }
 
 /** The other reader probably holds the remaining keys too, so they are not requested. SKIP LOCKED must try each. */
-function encounteredSharedLock({ readers, options }: LockOperation): boolean {
+export function encounteredSharedLock({ readers, options }: LockOperation): boolean {
   return readers !== undefined && readers.size > 0 && options.skipLocked !== true;
 }
 

@@ -99,7 +99,7 @@ export class LockWaiter {
     request: LockRequest<Reply>,
     first: { readonly region: RegionService; readonly reply: ValueOrPromise<Reply | Failed> } | undefined,
   ): Promise<Reply | Failed | undefined> {
-    const { clock, router, resolver } = this.#context;
+    const { clock, router, resolver, traits } = this.#context;
     const { patience } = request;
     const { skipsAt } = patience;
     const backOff = newBackOff(this.#context);
@@ -130,7 +130,7 @@ export class LockWaiter {
         if (isLeaving) continue;
         this.checkInterrupted?.();
         if (skipsAt !== undefined && (attempt > 0 || isUnexpiredPessimisticLock(blocked, skipsAt))) return undefined;
-        if (blocked.kind === 'key-is-locked' && this.#context.isTikv && this.#waitPerAttemptMs(patience) > 0) {
+        if (blocked.kind === 'key-is-locked' && !traits.remembersWaiters && this.#waitPerAttemptMs(patience) > 0) {
           // TiKV forgets a waiter between two requests. Another could overtake it then, or close a cycle and leave it to be
           // the victim. So the holder is checked during the next request, which ends if the lock is resolved.
           if (isResolving) continue;
@@ -172,6 +172,12 @@ export class LockWaiter {
     return this.#context.waits.waitFor(work, this.checkInterrupted);
   }
 
+  /** Returns a new timestamp. Throws TransactionError. */
+  freshTs(): ValueOrPromise<Ts> {
+    const ts = this.waitInterruptibly(this.#context.oracle.getTs());
+    return isPromise(ts) ? ts.catch((error: unknown) => Promise.reject(regionFailure(error))) : ts;
+  }
+
   #waitMs({ deadlineMs }: WaitLimit): number {
     return deadlineMs === undefined ? 0 : deadlineMs - this.#context.clock.monotonicMs();
   }
@@ -183,7 +189,9 @@ export class LockWaiter {
     if (this.checkInterrupted === undefined) return leftMs;
     return Math.min(
       leftMs,
-      this.#context.isTikv && this.state !== undefined ? TIKV_WAIT_PER_ATTEMPT_MS : WAIT_PER_ATTEMPT_MS,
+      this.#context.traits.remembersWaiters || this.state === undefined
+        ? WAIT_PER_ATTEMPT_MS
+        : TIKV_WAIT_PER_ATTEMPT_MS,
     );
   }
 }

@@ -22,7 +22,7 @@ const RELEASED_LOCKS_PER_YIELD = 2048;
 
 /** A failure is harmless, because the locks expire. */
 export function releaseLocks(context: ClientContext, startTs: Ts, keys: readonly Key[]): ValueOrPromise<void> {
-  if (context.router.isRemote) return releaseWithRetries(context, startTs, keys);
+  if (!context.traits.isInProcess) return releaseWithRetries(context, startTs, keys);
   if (keys.length > MAX_UNBATCHED_RELEASE_KEYS) return releaseInBatches(context, startTs, keys);
   let pending: Promise<unknown>[] | undefined;
   for (const key of keys) {

@@ -6,6 +6,7 @@
 
 import {
   type ActiveFeatures,
+  assert,
   BASELINE_FEATURE_VERSION,
   chain,
   featuresAt,
@@ -18,9 +19,11 @@ import { isRecordKey } from '../../../engine/index.ts';
 import { isIndexKey } from '../../mvcc/index-keys.ts';
 import type { AttachedIntents, RangeLock, RangeLockMode } from '../../mvcc/range-lock.ts';
 import type { RegionService } from '../../txn/region-service.ts';
-import type { ClientContext } from '../client-context.ts';
-import { FEW_COMMITTED_KEYS } from '../commit/commit-state.ts';
+import { newBackOff } from '../client-context.ts';
+import { MAX_SMALL_TRANSACTION_KEYS } from '../commit/commit-plan.ts';
+import { regionFailure } from '../failures.ts';
 import type { Membuffer } from '../membuffer.ts';
+import { forEachRegion } from '../region-groups.ts';
 import type {
   LockOptions,
   RangeLockOptions,
@@ -28,10 +31,10 @@ import type {
   TransactionOptions,
   TransactionRangeLocks,
 } from '../storage.ts';
+import type { TransactionContext } from '../traits/transaction-traits.ts';
 import { KeyLocks, type LockingTransaction } from './key-locks.ts';
-import { LockWaiter } from './lock-waiter.ts';
-import { RangeLocks } from './range-locks.ts';
-import { validateLocks } from './range-validation.ts';
+import { LockWaiter, type WaitLimit } from './lock-waiter.ts';
+import type { RangeLocks } from './range-locks.ts';
 
 /** The limit on announced writes, which only a transaction that keeps undoing its writes can reach. */
 const MAX_WRITE_INTENTS = 65_536;
@@ -42,7 +45,7 @@ const BASELINE_FEATURES = featuresAt(BASELINE_FEATURE_VERSION);
 
 export class TransactionLocks implements TransactionRangeLocks {
   readonly areLocked: boolean;
-  readonly context: ClientContext;
+  readonly context: TransactionContext;
   readonly transaction: LockingTransaction;
   readonly buffer: Membuffer;
   readonly writesNewKeys: boolean;
@@ -56,14 +59,19 @@ export class TransactionLocks implements TransactionRangeLocks {
   #sentWriteIntentCount = 0;
   sharesKeys = false;
 
-  constructor(context: ClientContext, transaction: LockingTransaction, buffer: Membuffer, options: TransactionOptions) {
+  constructor(
+    context: TransactionContext,
+    transaction: LockingTransaction,
+    buffer: Membuffer,
+    options: TransactionOptions,
+  ) {
     this.context = context;
     this.transaction = transaction;
     this.buffer = buffer;
     this.writesNewKeys = options.writesNewKeys === true;
     this.waiter = new LockWaiter(context, options);
     this.features = options.features ?? BASELINE_FEATURES;
-    this.areLocked = context.hasRangeLocks;
+    this.areLocked = context.traits.hasRangeLocks;
     this.#lockWaitTimeoutMs = options.lockWaitTimeoutMs;
   }
 
@@ -83,17 +91,17 @@ export class TransactionLocks implements TransactionRangeLocks {
   }
 
   openKeyLocks(): KeyLocks {
-    this.keyLocks ??= new KeyLocks(this);
+    this.keyLocks ??= new KeyLocks(this, this.context.traits.openSharedKeyLocks?.(this));
     return this.keyLocks;
   }
 
   openRangeLocks(): RangeLocks {
-    this.rangeLocks ??= new RangeLocks(this);
+    this.rangeLocks ??= this.context.traits.openRangeLocks(this);
     return this.rangeLocks;
   }
 
   prefetch(range: KeyRange, readTs: Ts): void {
-    if (this.context.isTikv) this.openRangeLocks().prefetch(range, readTs);
+    this.openRangeLocks().prefetch?.(range, readTs);
   }
 
   lock(locks: readonly RangeLock[], options: RangeLockOptions): ValueOrPromise<Ts | undefined> {
@@ -107,23 +115,21 @@ export class TransactionLocks implements TransactionRangeLocks {
   lockingScan(range: KeyRange, mode: RangeLockMode): ReturnType<TransactionRangeLocks['lockingScan']> {
     // The transaction's own writes decide which parts count as gaps, and the store does not know them.
     const isUnwritten = this.buffer.view(range, false).next().done === true;
-    return isUnwritten ? this.openRangeLocks().lockingScan(range, mode) : undefined;
+    return isUnwritten ? this.openRangeLocks().lockingScan?.(range, mode) : undefined;
   }
 
   forgetSince(ts: Ts): void {
-    this.rangeLocks?.forgetSince(ts);
+    this.rangeLocks?.forgetSince?.(ts);
   }
 
   noteFirstWrite(key: Key): void {
-    if (this.buffer.size > FEW_COMMITTED_KEYS || this.#sentWriteIntentCount >= MAX_WRITE_INTENTS) return;
+    if (this.buffer.size > MAX_SMALL_TRANSACTION_KEYS || this.#sentWriteIntentCount >= MAX_WRITE_INTENTS) return;
     this.#unsentWriteIntents.push(key);
     this.#sentWriteIntentCount++;
   }
 
   flushWriteIntents(): ValueOrPromise<void> {
-    // An index backfill writes shared keys without locks, and must not have to wait for this transaction.
-    const locksWrites = this.context.isTikv && !this.sharesKeys;
-    if (this.#unsentWriteIntents.length === 0 || !(this.areLocked || locksWrites)) return undefined;
+    if (this.#unsentWriteIntents.length === 0) return undefined;
     const keys = this.#unsentWriteIntents.filter(
       (key) =>
         (isIndexKey(key) || isRecordKey(key)) &&
@@ -131,9 +137,7 @@ export class TransactionLocks implements TransactionRangeLocks {
         this.buffer.get(key) !== undefined,
     );
     this.#unsentWriteIntents = [];
-    if (keys.length === 0) return undefined;
-    if (locksWrites) return this.openKeyLocks().lockWrites(keys);
-    return this.registerWriteIntents(this.openRangeLocks().withoutEarlyIntents(keys.sort()));
+    return keys.length === 0 ? undefined : this.openRangeLocks().announceWrites(keys, this.#waitLimit());
   }
 
   intentsToAttach(region: RegionService, key: Key, options: LockOptions): AttachedIntents | undefined {
@@ -141,21 +145,34 @@ export class TransactionLocks implements TransactionRangeLocks {
     const predicted = this.context.intentAttacher?.predict(region, key, options);
     if (predicted === undefined) return undefined;
     const keys = predicted.keys.filter((entry) => this.buffer.get(entry) === undefined).sort();
-    if (this.buffer.size + keys.length >= FEW_COMMITTED_KEYS || this.#sentWriteIntentCount >= MAX_WRITE_INTENTS)
+    if (this.buffer.size + keys.length >= MAX_SMALL_TRANSACTION_KEYS || this.#sentWriteIntentCount >= MAX_WRITE_INTENTS)
       return undefined;
-    return this.openRangeLocks().attachIntents(region, { keys, expectedValue: predicted.expectedValue });
+    return this.openRangeLocks().attachIntents?.(region, { keys, expectedValue: predicted.expectedValue });
   }
 
   /** Waits until the keys are in no range lock of another transaction, and keeps it so. */
   registerWriteIntents(keys: readonly Key[]): ValueOrPromise<void> {
-    const patience = this.waiter.waitLimit(this.#lockWaitTimeoutMs?.() ?? DEFAULT_LOCK_WAIT_MS);
-    return this.openRangeLocks().registerWriteIntents(keys, patience);
+    const ranges = this.openRangeLocks();
+    assert(ranges.registerWriteIntents !== undefined, 'only stores with range locks make a write wait for one');
+    return ranges.registerWriteIntents(keys, this.#waitLimit());
   }
 
+  #waitLimit(): WaitLimit {
+    return this.waiter.waitLimit(this.#lockWaitTimeoutMs?.() ?? DEFAULT_LOCK_WAIT_MS);
+  }
+
+  /** Throws TransactionError if a locked range has changed or, with `withKeys`, if a pessimistic lock was lost. */
   async validate(withKeys: boolean): Promise<void> {
+    const { context, locked, waiter } = this;
     const ranges = this.openRangeLocks();
-    const primary = this.keyLocks?.primary;
-    if (withKeys && this.locked !== undefined && primary !== undefined) await validateLocks(this, this.locked, primary);
-    if (ranges.needsValidation) await ranges.validate(await ranges.freshTs());
+    if (withKeys && locked !== undefined) {
+      const backOff = newBackOff(context, undefined, waiter.checkInterrupted);
+      await forEachRegion(context, [...locked.keys()], backOff, (region, keys) =>
+        ranges.validateKeyLocks(region, keys),
+      ).catch((error: unknown) => {
+        throw regionFailure(error);
+      });
+    }
+    if (ranges.needsValidation) await ranges.validate(await waiter.freshTs());
   }
 }

@@ -6,8 +6,8 @@
 import type { KeyRange, Ts } from '../../../base/index.ts';
 import type { RangeLock } from '../../mvcc/range-lock.ts';
 import { HeldRanges } from '../locks/held-ranges.ts';
-import type { ValidatedRead } from '../locks/range-validation.ts';
 import type { ScanFilter } from '../storage.ts';
+import type { ValidatedRead } from './range-validation.ts';
 
 /** Each scan is repeated at the commit, whereas unfiltered ones share the work. A scan counts again after a wait. */
 const MAX_SCANS = 256;

@@ -1,26 +1,17 @@
-/**
- * Verifies at the commit of a transaction in a cluster that what it has locked is unchanged, because a crash of a leader
- * loses locks. The check runs after the commit_ts is chosen and before the commit is decided. It raises the stores'
- * max_ts, so a change that it does not see commits later.
- *
- * Stores with range locks run the check themselves. On other stores, such as TiKV, the client reads each range at both
- * timestamps and compares the results.
- */
+/** Validates ranges on TiKV: the client reads each range at two timestamps, and compares the results. */
 
-import { groupBy, type Key, type KeyRange, type KvPair, NO_TS, nextKey, type Ts } from '../../../base/index.ts';
+import { type Key, type KeyRange, type KvPair, nextKey, type Ts } from '../../../base/index.ts';
 import { endOf } from '../../kv/key-tree.ts';
 import type { RangeRead } from '../../mvcc/range-lock.ts';
 import { LockedRead, readTsOf, type ScanPage } from '../../mvcc/read.ts';
 import type { RegionService } from '../../txn/region-service.ts';
-import type { BackOff } from '../back-off.ts';
 import { type ClientContext, newBackOff } from '../client-context.ts';
-import { regionFailure, throwIfFailed } from '../failures.ts';
-import { ageMsOf, MANAGED_LOCK_TTL_MS, type TransactionStart } from '../heart-beats.ts';
+import type { TransactionStart } from '../heart-beats.ts';
+import type { LockWaiter } from '../locks/lock-waiter.ts';
 import { PassedLocks } from '../passed-locks.ts';
-import { forEachRangeBatch, forEachRangePart } from '../range-batches.ts';
-import { forEachRegion, inParallel } from '../region-groups.ts';
+import { forEachRangePart } from '../range-batches.ts';
+import { inParallel } from '../region-groups.ts';
 import { type ScanFilter, TransactionError } from '../storage.ts';
-import type { LockWaiter } from './lock-waiter.ts';
 
 const PAIRS_PER_PAGE = 1024;
 /** Each comparison holds two pages, and a page may have a row of several megabytes. */
@@ -32,68 +23,34 @@ export interface ValidatedRead extends RangeRead {
   readonly filter?: ScanFilter | undefined;
 }
 
-export interface ValidationContext {
+interface ValidationContext {
   readonly waiter: LockWaiter;
   readonly context: ClientContext;
   readonly transaction: TransactionStart;
-  /** The stores have range locks. */
-  readonly areLocked: boolean;
 }
 
-/**
- * Throws TransactionError if another transaction has changed one of the ranges by `commitTs`. For stores with range locks,
- * the ranges must be disjoint and in key order.
- */
+/** Throws TransactionError if another transaction has changed one of the ranges by `commitTs`. */
 export async function validateReads(
   validation: ValidationContext,
   reads: readonly ValidatedRead[],
   commitTs: Ts,
 ): Promise<void> {
-  const { context, transaction, areLocked, waiter } = validation;
-  const { startTs } = transaction;
+  const { context, waiter } = validation;
   // Below the safe point, a deletion may have been garbage-collected.
   for (const { sinceTs } of reads) context.garbage.require(sinceTs);
-  const backOff = (): BackOff => newBackOff(context, undefined, waiter.checkInterrupted);
-  if (areLocked)
-    return forEachRangeBatch(context, reads, backOff(), async (region, batch) =>
-      throwIfFailed(await region.checkRanges({ startTs, commitTs, reads: batch, lockedKeys: [] })),
-    );
   await inParallel(reads, PARALLEL_READS, (read) =>
-    forEachRangePart(context, read.range, backOff(), async (region, part) => {
-      for (let { start } = part; start < endOf(part); ) {
-        waiter.checkInterrupted?.();
-        start = await comparePages(validation, region, { ...read, range: { start, end: part.end } }, commitTs);
-      }
-    }),
+    forEachRangePart(
+      context,
+      read.range,
+      newBackOff(context, undefined, waiter.checkInterrupted),
+      async (region, part) => {
+        for (let { start } = part; start < endOf(part); ) {
+          waiter.checkInterrupted?.();
+          start = await comparePages(validation, region, { ...read, range: { start, end: part.end } }, commitTs);
+        }
+      },
+    ),
   );
-}
-
-/** Throws TransactionError if a transaction without writes has lost one of its pessimistic locks. */
-export async function validateLocks(
-  validation: ValidationContext,
-  locked: ReadonlyMap<Key, Ts>,
-  primary: Key,
-): Promise<void> {
-  const { context, transaction, areLocked } = validation;
-  const { startTs } = transaction;
-  const check = async (region: RegionService, lockedKeys: readonly Key[]): Promise<void> => {
-    if (areLocked) return throwIfFailed(await region.checkRanges({ startTs, commitTs: NO_TS, reads: [], lockedKeys }));
-    // Locking the keys again fails if another transaction has changed or locked one of them.
-    const lockTtlMs = MANAGED_LOCK_TTL_MS + ageMsOf(context, transaction);
-    for (const [forUpdateTs, keys] of groupBy(lockedKeys, (key) => locked.get(key) ?? startTs)) {
-      const minCommitTs = (forUpdateTs + 1n) as Ts;
-      const done = await region.pessimisticLockAll({ keys, primary, startTs, forUpdateTs, lockTtlMs, minCommitTs });
-      if (done.kind === 'failed') throw new TransactionError('aborted', 'the transaction lost its locks', keys[0]);
-    }
-  };
-  await forEachRegion(
-    context,
-    [...locked.keys()],
-    newBackOff(context, undefined, validation.waiter.checkInterrupted),
-    check,
-  ).catch((error: unknown) => {
-    throw regionFailure(error);
-  });
 }
 
 /** Compares the first pages, and returns the key to continue from. In the caller's loop, they would outlive the next read. */
