@@ -112,7 +112,7 @@ const server = z.strictObject({
   ),
   cores: startKey(
     integer(0, 20).default(0),
-    'The number of cores for several independent databases (more cores make a single database slower), or 0 to keep the current number. The server runs as many [local nodes](../operate/operation.md#using-more-cores-on-one-machine) behind its MySQL port. A new data directory has one, and the number cannot be reduced.',
+    'The number of cores for several independent databases (more cores make a single database slower), or 0 to keep the current number. The server runs as many [local nodes](../operate/operation.md#using-more-cores-on-one-machine) behind its MySQL port. A new data directory has one. A lower number moves the data before the server starts.',
   ),
   stores: startKey(
     integer(0, 20).default(0),
@@ -263,7 +263,7 @@ const pd = z.strictObject({
   ),
   'tikv-only': pdKey(
     onOrOff.default('off'),
-    "For tests: serve only the methods and fields of TiKV's PD 8.5. `shoal ctl` does not work with such a PD.",
+    "Deprecated, and only for Shoal's own tests: serve only the methods and fields of TiKV's PD 8.5. `shoal ctl` does not work with such a PD.",
   ),
 });
 
@@ -289,7 +289,7 @@ const store = z.strictObject({
   'tikv-only': key(
     onOrOff.default('off'),
     ['store'],
-    "For tests: identify as TiKV, serve only TiKV's methods and fields, and send the change feed as TiKV does. It must be the same on all stores from the start of the cluster.",
+    "Deprecated, and only for Shoal's own tests: identify as TiKV, serve only TiKV's methods and fields, and send the change feed as TiKV does. It must be the same on all stores from the start of the cluster.",
   ),
   'block-cache-mb': storageKey(
     optionalMegabytes.default(0),

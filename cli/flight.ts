@@ -3,9 +3,9 @@
 import type { Address, ResourceStack } from '../base/index.ts';
 import type { RpcCertificate } from '../base/rpc/index.ts';
 import type { MySqlServer, SqlLayer, TlsCredentials } from '../sql/index.ts';
+import type { ProcessContext } from './assembly/process.ts';
 import { isLoopback } from './certificates/exposure.ts';
 import type { ServerCertificate } from './certificates/server-certificate.ts';
-import type { ProcessContext } from './run-role.ts';
 
 export interface FlightFrontEnd {
   readonly sql: SqlLayer;

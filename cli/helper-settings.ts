@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { MEGABYTE, realProcesses } from '../base/index.ts';
 import type { ColumnarSettings, HelperSettings } from '../sql/index.ts';
 import type { ChangeFeed } from '../tikv-lite/index.ts';
-import type { ProcessContext } from './run-role.ts';
+import type { ProcessContext } from './assembly/process.ts';
 
 const QUERY_WORKER_SCRIPT = fileURLToPath(new URL('./helper.js', import.meta.url));
 

@@ -8,7 +8,7 @@ import { hasInvalidText, NOT_UTF8_HINT, withSyntaxHint } from './shell/script-hi
 
 /** Runs the script if the server has no databases yet. Rejects with ExpectedError if a statement fails. */
 export async function runInitScript({ catalog, sessions }: SqlLayer, path: string, log: Logger): Promise<void> {
-  const script = readScript(path);
+  const script = readInitScript(path);
   if (catalog.snapshot().databases.size > 0) return;
   const session = sessions.openInternal(0, {
     disconnect: () => undefined,
@@ -39,7 +39,8 @@ export async function runInitScript({ catalog, sessions }: SqlLayer, path: strin
   }
 }
 
-function readScript(path: string): Buffer {
+/** Throws ExpectedError if the file cannot be read. */
+export function readInitScript(path: string): Buffer {
   try {
     return textFileBytes(readFileSync(path));
   } catch (error) {

@@ -1,20 +1,22 @@
-/** The commands of the `shoal` executable. The code of a role is loaded only when that role runs. */
+/** The commands of the `shoal` executable. `assembly/presets.ts` says what each server command runs. */
 
 import { readFileSync } from 'node:fs';
 import { Command, Option } from 'commander';
 import { ConfigError, decodeTextFile, loadConfig, messageOf, realEnv, version } from '../base/index.ts';
+import { describeProcess } from './assembly/presets.ts';
 import { addBackupCommands } from './backup-commands.ts';
 import { addCertCommands } from './certificates/commands.ts';
 import { type Config, type ConfigurableCommand, configSchema, type ServerCommand } from './config.ts';
 import { flagValues, helpFor, parseCount, parseMegabytes, parsePort, withConfigFlags } from './config-flags.ts';
 import { addCtlCommands } from './ctl/commands.ts';
-import { readTopology, resolveTopology } from './local-nodes/server-directory.ts';
+import { cancelConversion, newLayout, readLayout } from './data-directory/layout.ts';
+import { resolveTopology } from './local-nodes/topology.ts';
 import { addMigrateCommand } from './migrate/command.ts';
 import type { RecoverFlags } from './node/recover-node.ts';
 import { checkNodeSettings } from './node/settings.ts';
+import type { ChildFlags } from './playground/children.ts';
 import type { PlaygroundFlags } from './playground/playground.ts';
-import type { ChildFlags } from './playground/role-process.ts';
-import { type RunOptions, runRole } from './run-role.ts';
+import { type RunOptions, runProcess } from './run-process.ts';
 import { addShellCommand } from './shell/command.ts';
 import { explainStartError } from './start-error.ts';
 import { addExportCommand, addImportCommand } from './transfer/commands.ts';
@@ -77,15 +79,16 @@ addServerCommand('start', 'run a complete database server, alone or as a node of
       if (flags.localNode === true) return (await import('./local-nodes/local-node.ts')).runLocalNode(flags);
       const config = configOf('start', flags);
       checkNodeSettings(config, flags);
-      const former = await readTopology(realEnv.disk, config);
-      const topology = resolveTopology(config, former);
-      if (topology.nodes > 1) {
-        await (await import('./local-nodes/supervisor.ts')).runLocalNodes({ config, topology, former }, flags);
+      const { 'data-dir': directory, memory } = config.server;
+      const layout = memory ? newLayout(directory) : await readLayout(realEnv.disk, directory);
+      const topology = resolveTopology(config, layout);
+      if (topology !== undefined) {
+        await (await import('./local-nodes/run-local-nodes.ts')).runLocalNodes(config, layout, topology, flags);
         // After an interrupted start, a request to PD may still be waiting.
         process.exit();
       }
-      if (config.node.addr !== '') return runRole('start', config, flags, (await import('./node/node.ts')).openNode);
-      return runRole('start', config, flags, (await import('./single-server.ts')).openSingleServer);
+      if (!memory) await cancelConversion(realEnv.disk, layout);
+      await runProcess(describeProcess('start', config, layout), flags);
     });
   });
 
@@ -104,17 +107,17 @@ withConfigFlags(program.command('recover'), 'start')
     }),
   );
 
-const ROLES = [
-  ['pd', 'run a member of the placement driver (PD) of a cluster', () => import('./roles/pd.ts')],
-  ['store', 'run a storage node of a cluster', () => import('./roles/store.ts')],
-  ['sql', 'run a MySQL gateway of a cluster', () => import('./roles/sql.ts')],
-  ['binlog', 'run a node that writes the binary log of a cluster', () => import('./roles/binlog.ts')],
-  ['columnar', 'run a node that holds columnar replicas for a cluster', () => import('./roles/columnar.ts')],
+const ROLE_COMMANDS = [
+  ['pd', 'run a member of the placement driver (PD) of a cluster'],
+  ['store', 'run a storage node of a cluster'],
+  ['sql', 'run a MySQL gateway of a cluster'],
+  ['binlog', 'run a node that writes the binary log of a cluster'],
+  ['columnar', 'run a node that holds columnar replicas for a cluster'],
 ] as const;
 
-for (const [name, description, load] of ROLES) {
+for (const [name, description] of ROLE_COMMANDS) {
   addServerCommand(name, description).action((flags: CommonFlags) =>
-    withErrorReport(async () => runRole(name, configOf(name, flags), flags, (await load()).openRole)),
+    withErrorReport(async () => runProcess(describeProcess(name, configOf(name, flags)), flags)),
   );
 }
 

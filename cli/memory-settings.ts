@@ -16,7 +16,8 @@ import {
   planMemory,
   YOUNG_GENERATION_BYTES,
 } from '../base/index.ts';
-import type { Config, ServerCommand } from './config.ts';
+import type { PresetName, ProcessDescription, RoleName } from './assembly/description.ts';
+import type { Config } from './config.ts';
 
 /** The default budget leaves the rest of the memory to the operating system and its page cache. */
 const DEFAULT_MEMORY_FRACTION = 0.8;
@@ -28,7 +29,7 @@ interface RoleMemory {
   readonly maxSharedMb?: number;
 }
 
-const ROLES: Readonly<Record<ServerCommand | 'node', RoleMemory>> = {
+const ROLES: Readonly<Record<PresetName, RoleMemory>> = {
   node: { minMb: MIN_SERVER_BUDGET_MB + 128, weight: 12 },
   start: { minMb: MIN_SERVER_BUDGET_MB, weight: 1 },
   pd: { minMb: 128, weight: 1, maxSharedMb: 512 },
@@ -45,14 +46,15 @@ export interface MemorySettings {
   readonly memory: MemoryBudget;
 }
 
-function needsOf(command: ServerCommand, { server, helper, columnar }: Config): MemoryNeeds {
-  const hasSql = command === 'start' || command === 'sql';
-  const hasStore = command === 'start' || command === 'store';
+function needsOf({ roles, config: { server, helper, columnar } }: ProcessDescription): MemoryNeeds {
+  const has = (role: RoleName): boolean => roles.includes(role);
+  const hasSql = has('standalone-sql') || has('gateway');
   return {
     hasSql,
-    store: !hasStore ? 'none' : command === 'start' && server.memory ? 'memory' : 'disk',
+    store:
+      has('standalone-store') && server.memory ? 'memory' : has('standalone-store') || has('store') ? 'disk' : 'none',
     hasHelpers: hasSql && helper.mode !== 'off',
-    hasColumnar: (hasSql || command === 'columnar') && columnar.mode === 'on',
+    hasColumnar: (hasSql || has('columnar')) && columnar.mode === 'on',
   };
 }
 
@@ -82,11 +84,11 @@ function budgetMbOf({ limits }: Config, host: Host, subject: string, minMb: numb
 }
 
 /** Plans the memory of one process. Throws ConfigError for an impossible budget, and warns if it may be exceeded. */
-export function memorySettings(command: ServerCommand, config: Config, machine: Host, log: Logger): MemorySettings {
-  const isNode = command === 'start' && config.node.addr !== '';
-  const { minMb } = ROLES[isNode ? 'node' : command];
-  const budgetMb = budgetMbOf(config, machine, isNode ? 'a node' : `shoal ${command}`, minMb);
-  const needs = needsOf(command, config);
+export function memorySettings(description: ProcessDescription, machine: Host, log: Logger): MemorySettings {
+  const { preset, config } = description;
+  const { minMb } = ROLES[preset];
+  const budgetMb = budgetMbOf(config, machine, preset === 'node' ? 'a node' : `shoal ${preset}`, minMb);
+  const needs = needsOf(description);
   const heapLimitMb = Math.floor(machine.heapLimitBytes / MEGABYTE);
   const plan = planMemory({ budgetMb, heapLimitMb }, needs, overridesOf(config, needs));
   if (budgetMb < minMb)
@@ -127,9 +129,12 @@ function withPlannedMemorySizes(config: Config, { plan, host }: MemoryBudget): C
  * Divides one budget among the processes of a local cluster, and gives each its part as a flag. Throws ConfigError for
  * an impossible budget. If the default budget is too small, each process gets its minimum and `warn` is called.
  */
-export function withSharedBudget<
-  Process extends { readonly role: ServerCommand | 'node'; readonly words: readonly string[] },
->(processes: readonly Process[], config: Config, host: Host, warn: (message: string) => void): readonly Process[] {
+export function withSharedBudget<Process extends { readonly role: PresetName; readonly words: readonly string[] }>(
+  processes: readonly Process[],
+  config: Config,
+  host: Host,
+  warn: (message: string) => void,
+): readonly Process[] {
   const roles = processes.map(({ role }) => ROLES[role]);
   const minMb = roles.reduce((sum, role) => sum + role.minMb, 0);
   const subject = `a group of these ${processes.length} processes`;
@@ -150,4 +155,10 @@ export function localNodeBudgetMb(count: number, config: Config, host: Host, war
   const budgetMb = budgetMbOf(config, host, subject, config.server.cores > 0 ? minMb : count * ROLES.store.minMb);
   if (budgetMb < minMb) warn(`${subject} needs ${minMb} MiB of memory, but its budget is only ${budgetMb} MiB`);
   return Math.floor(Math.max(budgetMb, minMb) / count);
+}
+
+/** Returns the budget of each of `count` local nodes that run only their stores, which is at least a store's minimum. */
+export function localStoreBudgetMb(count: number, config: Config, host: Host): number {
+  const { minMb } = ROLES.store;
+  return Math.max(minMb, Math.floor(budgetMbOf(config, host, 'a store', minMb) / count));
 }

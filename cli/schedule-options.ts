@@ -3,8 +3,8 @@
 import { MEGABYTE, SECOND_MS } from '../base/index.ts';
 import type { ScheduleConfig } from '../pd/index.ts';
 import { storeMemoryOptions } from '../tikv-lite/index.ts';
+import type { ProcessContext } from './assembly/process.ts';
 import type { Config } from './config.ts';
-import type { ProcessContext } from './run-role.ts';
 
 export function scheduleOf({ pd }: Config): Partial<ScheduleConfig> {
   return {

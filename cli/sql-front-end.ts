@@ -13,7 +13,6 @@ import {
   Metrics,
   memoryShares,
   pause,
-  type ResourceStack,
   realOutsideFiles,
   SECOND_MS,
   TemporaryFiles,
@@ -35,6 +34,8 @@ import {
   type SqlOptions,
 } from '../sql/index.ts';
 import type { ChangeFeed, ClusterView, Storage } from '../tikv-lite/index.ts';
+import type { Assembly } from './assembly/assembly.ts';
+import type { OpenedRole } from './assembly/process.ts';
 import { startReloading } from './certificates/reloading.ts';
 import { ServerCertificate } from './certificates/server-certificate.ts';
 import { watchClock } from './clock-watch.ts';
@@ -45,27 +46,19 @@ import { serverGreeting } from './greeting.ts';
 import { columnarSettings, queryWorkerSettings } from './helper-settings.ts';
 import { runInitScript } from './init-script.ts';
 import { type LocalClusterMember, localMemberReport } from './members/own-report.ts';
-import type { ProcessContext, RunningRole } from './run-role.ts';
 import { resolveSecureFilePriv } from './secure-folder.ts';
 import { openHttpPort } from './sql-over-http/http-port.ts';
-import type { EarlyStatus } from './status/early-status.ts';
 import { MetricHistory } from './status/metric-history.ts';
 import { registerProcessMetrics } from './status/process-metrics.ts';
 import { registerSqlMetrics } from './status/sql-metrics.ts';
-import { type StatusSource, startStatusServer } from './status/status-server.ts';
+import type { StatusSource } from './status/status-server.ts';
 import { loadPasswordKey } from './tls-files.ts';
 
 /** The health check reads this key, which is at the start of the schema metadata. */
 const CATALOG_KEY = keyOf('m');
 const CONNECT_TIMEOUT_MS = 10_000;
 
-export interface SqlFrontEndOptions
-  extends Pick<
-    SqlOptions,
-    'featureVersion' | 'binlogVersions' | 'advertisedHost' | 'advertisedPort' | 'sharesPort' | 'sequencerLink'
-  > {
-  /** The sections of the configuration that the process reports in addition to those of a gateway. */
-  readonly moreTables?: LocalClusterMember['tables'] | undefined;
+export interface SqlFrontEndOptions extends Pick<SqlOptions, 'featureVersion' | 'binlogVersions' | 'sequencerLink'> {
   readonly storage: Storage;
   /** Whether other gateways use the same storage. */
   readonly isShared: boolean;
@@ -77,36 +70,20 @@ export interface SqlFrontEndOptions
   readonly feed?: ChangeFeed | undefined;
   /** The connections to the columnar nodes. Absent in a single-process server. */
   readonly columnarNodes?: SqlOptions['columnarNodes'];
-  /** The directory in which this process persists its columnar replicas. */
-  readonly copiesDirectory?: string | undefined;
   /** Collects reports from the other processes of the cluster. Absent in a single-process server. */
   readonly members?: ((own: () => LocalClusterMember) => ClusterMembers) | undefined;
-  /** The report topics of the layers below SQL that run in this process. */
-  readonly topics?: ReportProviders | undefined;
   /** Registers a listener for the server UUID that an unsafe recovery gives to a cluster. */
   readonly onNewServerUuid?: (listener: (uuid: string) => void) => void;
   /** Absent if log_bin is OFF. */
   readonly binlog?: BinaryLog | undefined;
   /** The certificates for mutual TLS within the cluster. */
   readonly clusterSecurity?: RpcSecurity | undefined;
-  /** The status port, if it was opened while the process waited for its cluster. */
-  readonly earlyStatus?: EarlyStatus | undefined;
-  /** Receives the description of this gateway, which a node also serves on its gRPC port. */
-  readonly reportTo?: (own: () => LocalClusterMember) => void;
   /** The disk that stores the server certificate. The default is `env.disk`. */
   readonly certificateDisk?: Disk | undefined;
-  /** The directory of the server certificate and the RSA key. The default is the data directory. */
-  readonly keyDirectory?: string | undefined;
-  /** If this is set, another process listens on the MySQL port, and this function passes its clients to the server. */
-  readonly receiveConnections?: ((server: MySqlServer) => void) | undefined;
-  /** Registers the metrics of the layers below SQL. */
+  /** Registers the metrics that the reports of the earlier roles lack. */
   registerMetrics(metrics: Metrics, timestamps: ClockSkew): void;
-  /** Throws if the process has failed and cannot serve until it is restarted. */
-  checkHealth(): void;
-  /** Returns whether load balancers should prefer this server. By default, only a single server is preferred. */
-  readonly isPreferred?: () => boolean;
   /** Returns additional fields for `/status`. */
-  status(): Readonly<Record<string, unknown>>;
+  status?(): Readonly<Record<string, unknown>>;
 }
 
 /** The heap bytes that a transaction needs for each byte it writes, including locks, versions and Raft entries. */
@@ -138,27 +115,30 @@ function singleServerMembers(own: () => LocalClusterMember): ClusterMembers {
 }
 
 async function openConfiguredSqlLayer(
-  parts: ProcessContext,
+  assembly: Assembly,
   maxConnections: number,
   options: SqlFrontEndOptions,
   { history, certificate }: { readonly history: MetricHistory; readonly certificate: ServerCertificate },
 ): Promise<SqlLayer> {
+  const { process: parts, description, status } = assembly;
   const { env, config, log, memory: memoryBudget } = parts;
   const { storage, isShared, cluster, binlog, garbage, members = singleServerMembers } = options;
   const { 'sql-port': port, 'status-port': statusPort } = config.server;
-  const { advertisedHost: host = config.server.host, moreTables = [] } = options;
+  const { advertisedHost: host = config.server.host, mysql } = description.listeners;
+  const moreTables = status.reports.flatMap(({ tables = [] }) => tables);
+  const moreTopics = Object.fromEntries(status.reports.flatMap(({ topics = {} }) => Object.entries(topics)));
   // Other gateways can ask for a report while the layer is still opening.
   let sqlTopics: ReportProviders = {};
   const own = (): LocalClusterMember => ({
     type: 'tidb',
-    instance: `${host}:${options.advertisedPort ?? port}`,
+    instance: `${host}:${mysql?.advertisedPort ?? port}`,
     statusAddress: `${host}:${statusPort}`,
     config,
     memory: memoryBudget,
     tables: isShared ? [...GATEWAY_SECTIONS, ...moreTables] : SERVER_CONFIG_SECTIONS,
-    topics: { metrics: (sinceMs) => history.report(sinceMs), ...sqlTopics, ...options.topics },
+    topics: { metrics: (sinceMs) => history.report(sinceMs), ...sqlTopics, ...moreTopics },
   });
-  options.reportTo?.(own);
+  assembly.find('server')?.addMember(own, assembly.opened);
   const shares = memoryShares(env.host);
   const directory = join(config.server['data-dir'], 'tmp');
   const temporaryFiles = await TemporaryFiles.open(env.disk, {
@@ -190,6 +170,8 @@ async function openConfiguredSqlLayer(
     env,
     logger: log,
     advertisedHost: host,
+    advertisedPort: mysql?.advertisedPort,
+    sharesPort: mysql?.isShared,
     holdsUpgrade: config.server['hold-upgrade'],
     members: members(own),
     backups,
@@ -203,7 +185,7 @@ async function openConfiguredSqlLayer(
       log.warn({ event, ...cause }, 'a scheduled event failed; it runs again when it is next due');
     },
     helpers: queryWorkerSettings(parts, directory),
-    columnar: columnarSettings(parts, directory, options),
+    columnar: columnarSettings(parts, directory, { ...options, copiesDirectory: description.directories.replicas }),
     version,
     mysqlVersion: config.server['mysql-version'] === 'stored' ? undefined : config.server['mysql-version'],
     systemTimeZone,
@@ -236,28 +218,26 @@ async function openConfiguredSqlLayer(
   return { ...layer, close };
 }
 
-async function acceptClients(server: MySqlServer, config: Config, options: SqlFrontEndOptions): Promise<Address> {
-  if (options.receiveConnections === undefined) return server.listen();
-  options.receiveConnections(server);
+async function acceptClients(server: MySqlServer, assembly: Assembly): Promise<Address> {
+  const { config } = assembly.process;
+  if (assembly.description.listeners.mysql?.hasOwnPort !== false) return server.listen();
+  assembly.need('receiveConnections')(server);
   server.watchTimeouts();
   return { host: config.server.host, port: config.server['sql-port'] };
 }
 
-/** Rejects if a step fails. The caller must then close `opened`. */
-export async function openSqlFrontEnd(
-  parts: ProcessContext,
-  opened: ResourceStack,
-  options: SqlFrontEndOptions,
-): Promise<RunningRole> {
+/** Its status port also reports the earlier roles of the process. Rejects if a step fails. */
+export async function openSqlFrontEnd(assembly: Assembly, options: SqlFrontEndOptions): Promise<OpenedRole> {
+  const { process: parts, description, opened, status: processStatus } = assembly;
   const { env, config, log } = parts;
   const { server: settings } = config;
   const sockets = socketLimits(env.host, config.http.mode === 'on');
   const maxConnections = connectionLimit(sockets.mysql, settings['max-connections'], log);
   const history = opened.add(new MetricHistory(env));
   const keys = options.certificateDisk ?? env.disk;
-  const { keyDirectory = settings['data-dir'] } = options;
+  const keyDirectory = description.directories.keys;
   const certificate = await ServerCertificate.open(keys, env.clock, keyDirectory);
-  const sql = opened.add(await openConfiguredSqlLayer(parts, maxConnections, options, { history, certificate }));
+  const sql = opened.add(await openConfiguredSqlLayer(assembly, maxConnections, options, { history, certificate }));
   if (settings.init !== '') await runInitScript(sql, settings.init, log);
   opened.add(startReloading(env.timers, log, () => certificate.reload()));
   const server = new MySqlServer(env, sql.sessions, {
@@ -272,13 +252,10 @@ export async function openSqlFrontEnd(
     passwordKey: () => loadPasswordKey(keys, keyDirectory),
     onInternalError: (error, connectionId) => log.error({ err: error, connectionId }, 'a command failed unexpectedly'),
   });
-  const sqlAddress = await acceptClients(server, config, options);
+  const sqlAddress = await acceptClients(server, assembly);
   opened.add(server);
   let isStopping = false;
   const metrics = new Metrics();
-  const { earlyStatus } = options;
-  if (earlyStatus === undefined) metrics.collectProcessMetrics();
-  else metrics.include(earlyStatus.processMetrics);
   registerSqlMetrics(metrics, sql, server);
   registerProcessMetrics(metrics, parts, settings['data-dir'], {
     clients: async () => (await certificate.current()).certificate,
@@ -289,17 +266,18 @@ export async function openSqlFrontEnd(
   const watch = watchClock({ timers: env.timers, logger: log, metrics, skew, sample: () => clockHistory.observe() });
   opened.add(watch);
   options.registerMetrics(metrics, skew);
+  processStatus.exportMetricsTo(metrics);
   history.start(metrics);
   const source: StatusSource = {
     role: 'SQL server',
     metrics,
     health: async () => {
       if (isStopping) throw new Error('the server is stopping');
-      options.checkHealth();
+      await processStatus.checkHealth();
       await options.storage.currentTs();
       await options.storage.getLatest(CATALOG_KEY);
     },
-    isPreferred: options.isPreferred ?? (() => options.isShared !== true),
+    isPreferred: () => !options.isShared || processStatus.reports.some((report) => report.isPreferred?.() === true),
     outageCause: () => options.storage.outageCause?.(),
     secureContext: () => server.secureContext(),
     dashboard: async () => {
@@ -311,15 +289,13 @@ export async function openSqlFrontEnd(
       connections: server.connectionCount,
       featureVersion: sql.catalog.features.version,
       upgradeWaitsFor: sql.upgrade?.upgradeBlockers,
-      ...options.status(),
+      ...processStatus.fields(),
+      ...options.status?.(),
     }),
   };
-  earlyStatus?.server.setSource(source);
-  const status = opened.add(
-    earlyStatus?.server ?? (await startStatusServer({ host: settings.host, port: settings['status-port'] }, source)),
-  );
+  const status = await processStatus.serve(source, opened);
   const flight = await openFlight(parts, { sql, server, certificate }, opened);
-  const { advertisedHost } = options;
+  const { advertisedHost } = description.listeners;
   const http = await openHttpPort(
     parts,
     { sql, server, certificate, advertisedHost, maxSockets: sockets.http },
@@ -337,15 +313,13 @@ export async function openSqlFrontEnd(
       await status.settle();
       await certificate.current();
     },
-    close: async () => {
+    drain: async () => {
       isStopping = true;
       // A single server does not drain: clients have no other gateway to go to, so a fast restart serves them best.
-      if (options.isShared) {
-        if (settings['graceful-wait-s'] > 0) await pause(env.timers, settings['graceful-wait-s'] * SECOND_MS);
-        const drainMs = settings['drain-s'] * SECOND_MS;
-        await Promise.all([server.drain(drainMs), http?.drain(drainMs)]);
-      }
-      await opened.close();
+      if (!options.isShared) return;
+      if (settings['graceful-wait-s'] > 0) await pause(env.timers, settings['graceful-wait-s'] * SECOND_MS);
+      const drainMs = settings['drain-s'] * SECOND_MS;
+      await Promise.all([server.drain(drainMs), http?.drain(drainMs)]);
     },
   };
 }

@@ -74,6 +74,7 @@ export { clipRange, endOf, type KeyTree, newKeyTree, rangeContains } from './kv/
 export type { KvEngine, KvReader, WriteOperation } from './kv/kv-engine.ts';
 export { MemoryEngine } from './kv/memory-engine.ts';
 export { openLevelEngine } from './leveldb/level-engine.ts';
+export { listFileNames } from './leveldb/recovery/stored-files.ts';
 export type { RangeLock } from './mvcc/range-lock.ts';
 export { locksOfPage } from './mvcc/range-lock.ts';
 export {

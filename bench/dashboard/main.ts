@@ -10,10 +10,11 @@ import type { Profiler } from 'node:inspector';
 import { Session } from 'node:inspector/promises';
 import { parseArgs } from 'node:util';
 import { type Connection, createConnection } from 'mysql2/promise';
-import { createLogger, defined, loadConfig, ResourceStack, realEnv } from '../../base/index.ts';
+import { createLogger, defined, loadConfig, realEnv } from '../../base/index.ts';
+import { assemble } from '../../cli/assembly/assemble.ts';
+import { describeProcess } from '../../cli/assembly/presets.ts';
 import { configSchema } from '../../cli/config.ts';
 import { memorySettings } from '../../cli/memory-settings.ts';
-import { openSingleServer } from '../../cli/single-server.ts';
 
 const ROWS = 1000;
 const SAMPLING_MICROS = 250;
@@ -79,11 +80,9 @@ export async function runDashboard(argv: readonly string[]): Promise<number> {
     flags: { server: { memory: true, 'sql-port': 0, 'status-port': 0 } },
   });
   const log = createLogger({ level: 'warn' });
-  const { config: sized, memory } = memorySettings('start', config, realEnv.host, log);
-  const server = await openSingleServer(
-    { env: { ...realEnv, host: memory.host }, config: sized, log, memory },
-    new ResourceStack(),
-  );
+  const description = describeProcess('start', config);
+  const { config: sized, memory } = memorySettings(description, realEnv.host, log);
+  const server = await assemble(description, { env: { ...realEnv, host: memory.host }, config: sized, log, memory });
   const { address } = defined(server.listeners[0], 'the server listens');
   const connect = (): Promise<Connection> => createConnection({ ...address, user: 'root' });
   const clients = await Promise.all(Array.from({ length: Number(values.clients) }, connect));

@@ -1,12 +1,12 @@
 /** The messages on the IPC channel between the supervisor and a local node, in the order in which they are sent. */
 
-import type { ListeningRole } from '../run-role.ts';
-import type { LocalNodePlan } from './plan.ts';
+import type { ProcessDescription } from '../assembly/description.ts';
+import type { ListeningRole } from '../assembly/process.ts';
 
 export type SupervisorMessage =
-  /** `endpoints` are the addresses of PD. They are empty for the first node, which finds them. */
-  | { readonly kind: 'start'; readonly plan: LocalNodePlan; readonly endpoints: readonly string[] }
-  | { readonly kind: 'open-gateway' }
+  | { readonly kind: 'start'; readonly description: ProcessDescription }
+  /** All stores are open, so the roles after 'supervisor-link' may open. */
+  | { readonly kind: 'proceed' }
   /** Carries the client's socket. */
   | { readonly kind: 'connection'; readonly isUnixSocket: boolean }
   | { readonly kind: 'stop' }
@@ -33,4 +33,9 @@ export function nextMessage<Kind extends Message['kind']>(
     };
     channel.on('message', listener);
   });
+}
+
+/** A failure means that the supervisor has died, which also stops this process. */
+export function sendToSupervisor(message: NodeMessage): void {
+  process.send?.(message, () => undefined);
 }

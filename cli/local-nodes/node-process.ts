@@ -2,8 +2,11 @@
 
 import type { ChildProcess } from 'node:child_process';
 import type { Socket } from 'node:net';
-import { type ExitReason, forwardLog, spawnShoal, untilExit } from '../playground/role-process.ts';
-import type { ListeningRole } from '../run-role.ts';
+import { withResolvers } from '../../base/index.ts';
+import type { ProcessDescription } from '../assembly/description.ts';
+import type { ListeningRole } from '../assembly/process.ts';
+import { spawnShoal } from '../supervisor/child.ts';
+import type { Supervisor } from '../supervisor/supervisor.ts';
 import { type NodeMessage, nextMessage, type SupervisorMessage } from './messages.ts';
 import type { LocalNodePlan } from './plan.ts';
 
@@ -12,31 +15,50 @@ const MAX_QUEUED_SOCKETS = 4096;
 
 export class NodeProcess {
   readonly plan: LocalNodePlan;
-  readonly storeRegistered: Promise<{ readonly endpoints: readonly string[] }>;
-  readonly ready: Promise<{ readonly listeners: readonly ListeningRole[] }>;
   /** Resolves with a description when the gateway has closed or the process has exited. */
   readonly stoppedServing: Promise<string>;
-  readonly #exited: Promise<ExitReason>;
+  readonly #describe: (endpoints: readonly string[]) => ProcessDescription;
   readonly #child: ChildProcess;
   #connectionCount = 0;
   #queuedSockets = 0;
 
-  /** The process loads its code, and then waits for the message 'start'. */
-  constructor(plan: LocalNodePlan) {
-    const child = spawnShoal(['start', '--local-node'], {}, ['pipe', 'ignore', 'pipe', 'ipc']);
-    forwardLog(child, plan.name);
+  constructor(
+    supervisor: Supervisor,
+    plan: LocalNodePlan,
+    describe: (endpoints: readonly string[]) => ProcessDescription,
+  ) {
+    const { name, isFirst } = plan;
+    const stopped = withResolvers<string>();
+    const { process: child } = supervisor.start(
+      {
+        name,
+        // The first node closes last, because it runs PD.
+        stopStage: isFirst ? 1 : 0,
+        spawn: () => spawnShoal(['start', '--local-node'], ['pipe', 'ignore', 'pipe', 'ipc']),
+        requestStop: () => this.send({ kind: 'close-store' }),
+      },
+      (reason) => stopped.resolve(`${name} has exited: ${reason}`),
+    );
     this.plan = plan;
+    this.stoppedServing = stopped.promise;
+    this.#describe = describe;
     this.#child = child;
-    this.#exited = untilExit(child);
-    this.storeRegistered = nextMessage(child, 'store-registered');
-    this.ready = nextMessage(child, 'ready');
-    this.stoppedServing = Promise.race([
-      this.#exited.then((reason) => `${plan.name} has exited: ${reason}`),
-      nextMessage(child, 'gateway-closed').then(() => `${plan.name} is shutting down`),
-    ]);
     child.on('message', ({ kind }: NodeMessage) => {
       if (kind === 'connection-closed') this.#connectionCount--;
+      if (kind === 'gateway-closed') stopped.resolve(`${name} is shutting down`);
     });
+  }
+
+  /** Opens the roles up to the store, and resolves with the addresses of PD. It stays pending if the process exits. */
+  async open(endpoints: readonly string[]): Promise<readonly string[]> {
+    this.send({ kind: 'start', description: this.#describe(endpoints) });
+    return (await nextMessage(this.#child, 'store-registered')).endpoints;
+  }
+
+  /** Opens the other roles. It stays pending if the process exits. */
+  async proceed(): Promise<readonly ListeningRole[]> {
+    this.send({ kind: 'proceed' });
+    return (await nextMessage(this.#child, 'ready')).listeners;
   }
 
   get connectionCount(): number {
@@ -62,11 +84,5 @@ export class NodeProcess {
       this.#connectionCount--;
       socket.destroy();
     });
-  }
-
-  /** Resolves when the process has exited. */
-  async closeStore(): Promise<void> {
-    this.send({ kind: 'close-store' });
-    await this.#exited;
   }
 }

@@ -1,17 +1,18 @@
 /** Derives the configuration of each local node from that of the server: its ports, folders and share of the memory. */
 
-import { join } from 'node:path';
 import { ConfigError } from '../../base/index.ts';
 import { MACHINE_LABEL } from '../../pd/index.ts';
 import { addressText, parseAddress } from '../cluster-options.ts';
 import type { Config } from '../config.ts';
+import { type Layout, localGatewayDirectory, localNodeLayout, type Topology } from '../data-directory/layout.ts';
 import { checkNodeSettings, memberNameAt, nodeAddress } from '../node/settings.ts';
 import { HOST, MAX_PORT, nameOf, PORT_RANGE_SIZE, PORT_RANGES, STATUS_PORT_OFFSET } from '../playground/layout.ts';
-import type { Topology } from './server-directory.ts';
 
 export interface LocalNodePlan {
   readonly name: string;
   readonly config: Config;
+  /** The node's own directory. */
+  readonly layout: Layout;
   /** Only the first node may run a PD member and the binlog, so that a machine has one vote. */
   readonly isFirst: boolean;
   readonly isInCluster: boolean;
@@ -65,17 +66,23 @@ function addressesOf({ server, node }: Config, index: number): Config['node'] {
 }
 
 /** `budgetMb` is the memory of each node. Throws ConfigError. */
-export function planLocalNodes(given: Config, topology: Topology, budgetMb: number): readonly LocalNodePlan[] {
+export function planLocalNodes(
+  given: Config,
+  serverLayout: Layout,
+  topology: Topology,
+  budgetMb: number,
+): readonly LocalNodePlan[] {
   const { nodes, sharesPort, isInCluster } = topology;
   const { server, store, columnar } = given;
-  const { 'sql-port': base, 'data-dir': directory } = server;
+  const { 'sql-port': base } = server;
   checkPorts(given, nodes);
   const machine = isInCluster && { [MACHINE_LABEL]: memberNameAt(nodeAddress(given)) };
   return Array.from({ length: nodes }, (_, index) => {
     const isFirst = index === 0;
+    const layout = localNodeLayout(serverLayout, index);
     const hasOwnPort = !sharesPort && index < Math.max(1, server.gateways);
     const ownSettings = !isFirst && {
-      'data-dir': join(directory, nameOf('store', index + 1)),
+      'data-dir': layout.directory,
       'sql-port': hasOwnPort ? base + index : base,
       'status-port': base + STATUS_PORT_OFFSET + (hasOwnPort ? 0 : PORT_RANGES.store.offset) + index,
       socket: sharesPort ? server.socket : '',
@@ -96,11 +103,12 @@ export function planLocalNodes(given: Config, topology: Topology, budgetMb: numb
     return {
       name: nameOf('node', index + 1),
       config,
+      layout,
       isFirst,
       isInCluster,
       sharesPort,
       hasOwnPort,
-      keyDirectory: hasOwnPort && !isFirst ? join(directory, nameOf('sql', index + 1)) : directory,
+      keyDirectory: localGatewayDirectory(serverLayout, hasOwnPort ? index : 0),
     };
   });
 }

@@ -13,23 +13,32 @@ import type { LocalNodePlan } from './plan.ts';
 
 const MAX_CONNECTIONS = 64;
 
+/** Returns each forwarded port with the node that serves it. */
+export function roleStatusPorts(
+  plans: readonly LocalNodePlan[],
+): readonly { readonly port: number; readonly plan: LocalNodePlan }[] {
+  return plans.flatMap((plan, index) => {
+    const base = plans[0]!.config.server['sql-port'] + STATUS_PORT_OFFSET;
+    if (plan.isFirst)
+      return (['pd', 'store', 'binlog'] as const).map((role) => ({ port: base + PORT_RANGES[role].offset, plan }));
+    return plan.hasOwnPort ? [{ port: base + PORT_RANGES.store.offset + index, plan }] : [];
+  });
+}
+
 /** `firstPort` is the status port that the first node has opened. Rejects with a listen error. */
 export async function openRoleStatusPorts(
   plans: readonly LocalNodePlan[],
   firstPort: number,
   opened: ResourceStack,
 ): Promise<void> {
-  const { host, 'sql-port': base } = plans[0]!.config.server;
-  const forward = async (offset: number, port: number): Promise<void> => {
+  for (const { port, plan } of roleStatusPorts(plans)) {
+    const { host, 'status-port': ownPort } = plan.config.server;
     const listener = createServer({ allowHalfOpen: true }, (socket) => {
-      const upstream = connect(port, isWildcard(host) ? HOST : host).unref();
+      const upstream = connect(plan.isFirst ? firstPort : ownPort, isWildcard(host) ? HOST : host).unref();
       pipeline(socket.unref(), upstream, socket, () => upstream.destroy());
     });
     listener.maxConnections = MAX_CONNECTIONS;
     opened.add(listener, (it) => void it.close());
-    await once(listener.listen(base + STATUS_PORT_OFFSET + offset, HOST), 'listening');
-  };
-  for (const role of ['pd', 'store', 'binlog'] as const) await forward(PORT_RANGES[role].offset, firstPort);
-  for (const [index, { isFirst, hasOwnPort, config }] of plans.entries())
-    if (hasOwnPort && !isFirst) await forward(PORT_RANGES.store.offset + index, config.server['status-port']);
+    await once(listener.listen(port, HOST), 'listening');
+  }
 }

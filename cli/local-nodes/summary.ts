@@ -1,11 +1,11 @@
 /** What a server of local nodes prints when it is ready. */
 
 import { defined } from '../../base/index.ts';
+import type { ListeningRole } from '../assembly/process.ts';
 import { parseAddress } from '../cluster-options.ts';
 import { serverGreeting } from '../greeting.ts';
 import { nodeAddress } from '../node/settings.ts';
 import { HOST, nameOf, type PlaygroundRole } from '../playground/layout.ts';
-import type { ListeningRole } from '../run-role.ts';
 import type { LocalNodePlan } from './plan.ts';
 
 /**
@@ -37,6 +37,6 @@ export function greetingOf(plans: readonly LocalNodePlan[], listeners: readonly 
   const ports = [...new Set(plans.map((plan) => plan.config.server['sql-port']))].join(' and ');
   const http = listeners.find(({ role }) => role === 'http')?.address;
   return `${serverGreeting(addressOf('sql'), addressOf('status'), http)}
-It runs ${plans.length} local nodes behind port ${ports}. Administer them with shoal ctl --pd ${nodeAddress(config)}
+It runs ${plans.length} local ${plans.length === 1 ? 'node' : 'nodes'} behind port ${ports}. Administer them with shoal ctl --pd ${nodeAddress(config)}
 `;
 }

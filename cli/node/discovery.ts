@@ -6,9 +6,9 @@
 import { ConfigError, pause, recoverWith } from '../../base/index.ts';
 import { callOnce, type GrpcServer, MAX_RECONNECT_MS, nodepb, type pdpb, RpcError } from '../../base/rpc/index.ts';
 import { addressOfMember, membersAt } from '../../pd/rpc/index.ts';
-import type { RoleServer } from '../roles/role-server.ts';
+import type { RoleServer } from '../assembly/role-server.ts';
 import { checkAddress, identityAt, PROBE_TIMEOUT_MS } from './admission.ts';
-import type { StartPlan } from './node-directory.ts';
+import type { StartPlan } from './start-plan.ts';
 
 const RETRY_MS = 500;
 const LOG_INTERVAL_MS = 10_000;

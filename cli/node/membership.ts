@@ -13,12 +13,12 @@ import {
   type ReplicatedPd,
   removeMember,
 } from '../../pd/rpc/index.ts';
+import type { RoleServer } from '../assembly/role-server.ts';
+import type { NodeRecord } from '../data-directory/node-record.ts';
 import { announceBinlog, type BinlogRoleOptions, openBinlogComponent } from '../roles/binlog.ts';
 import { removeBinlogNode } from '../roles/binlog-members.ts';
 import { awaitSingleMemberElection, openPdComponent, type PdComponent, type PdRoleOptions } from '../roles/pd.ts';
-import type { RoleServer } from '../roles/role-server.ts';
 import type { StatusSource } from '../status/status-server.ts';
-import type { NodeRecord } from './node-directory.ts';
 import { memberNameAt } from './settings.ts';
 
 const INTERVAL_MS = 5000;
@@ -62,9 +62,10 @@ export class Membership {
   /** The addresses under which a binlog node of this node may still be registered although it does not run. */
   readonly #staleAddresses = new Set<string>();
 
-  constructor(server: RoleServer) {
+  /** `directory` is that of the PD member. */
+  constructor(server: RoleServer, directory: string) {
     this.#server = server;
-    this.#directory = `${server.process.config.server['data-dir']}/pd`;
+    this.#directory = directory;
     this.#self = {
       name: memberNameAt(server.advertisedAddress),
       address: server.advertisedAddress,

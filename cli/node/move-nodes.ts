@@ -3,7 +3,8 @@
 import { ConfigError, type Disk } from '../../base/index.ts';
 import { readSurvivorState, writeMemberMoves } from '../../pd/rpc/index.ts';
 import { splitHostAndPort } from '../config-flags.ts';
-import { type NodeRecord, writeRecord } from './node-directory.ts';
+import type { Directories } from '../data-directory/layout.ts';
+import { type NodeRecord, writeRecord } from '../data-directory/node-record.ts';
 import { isWildcard, memberNameAt } from './settings.ts';
 
 function isNodeAddress(text: string): boolean {
@@ -28,9 +29,14 @@ function parseMoves(text: string): Readonly<Record<string, string>> {
  * Returns the node's new address. Until the node has started there, another call replaces the moves of this one. Rejects
  * with ConfigError before any change.
  */
-export async function moveNodes(disk: Disk, directory: string, record: NodeRecord, text: string): Promise<string> {
+export async function moveNodes(
+  disk: Disk,
+  directories: Directories,
+  record: NodeRecord,
+  text: string,
+): Promise<string> {
   const moves = parseMoves(text);
-  const { members, cluster } = await readSurvivorState(disk, `${directory}/pd`);
+  const { members, cluster } = await readSurvivorState(disk, directories.pd);
   const stores = [...(cluster?.stores.values() ?? [])].filter(({ state }) => state !== 'tombstone');
   const known = [...new Set([record.address, ...record.peers, ...[...members, ...stores].map((one) => one.address)])];
   // A node without a PD member does not know all others.
@@ -43,7 +49,7 @@ export async function moveNodes(disk: Disk, directory: string, record: NodeRecor
     const address = moves[from];
     return address === undefined ? [] : [{ memberId, name: memberNameAt(address), address, from }];
   });
-  if (members.length > 0) await writeMemberMoves(disk, `${directory}/pd`, memberMoves);
-  await writeRecord(disk, directory, { ...record, moves });
+  if (members.length > 0) await writeMemberMoves(disk, directories.pd, memberMoves);
+  await writeRecord(disk, directories.data, { ...record, moves });
   return moves[record.address] ?? record.address;
 }

@@ -1,12 +1,14 @@
 /**
  * `shoal recover`: makes a stopped node continue its cluster after a majority of the nodes is permanently lost. It runs the
- * node's store, rebuilds PD as a single member, and waits for the unsafe recovery of the regions. The decision is one durable
- * write, so an interrupted command can be repeated. The node starts the new history when it next serves.
+ * stores of the directory, rebuilds PD as a single member, and waits for the unsafe recovery of the regions. The decision is
+ * one durable write, so an interrupted command can be repeated. The node starts the new history when it next serves.
  */
 
 import {
   ConfigError,
   createLogger,
+  defined,
+  type Logger,
   ResourceStack,
   realEnv,
   recoverWith,
@@ -24,20 +26,25 @@ import {
   readSurvivorState,
   rebuildWithRecovery,
 } from '../../pd/rpc/index.ts';
+import { readStoreIdentity } from '../../tikv-lite/index.ts';
+import type { ProcessDescription } from '../assembly/description.ts';
+import { describeProcess } from '../assembly/presets.ts';
+import { RoleServer } from '../assembly/role-server.ts';
 import type { Config } from '../config.ts';
 import { outcomeOf, requireConfirmation, waitForRecovery } from '../ctl/recover.ts';
-import { readTopology } from '../local-nodes/server-directory.ts';
-import { memorySettings } from '../memory-settings.ts';
+import { claimNodeDirectory } from '../data-directory/claim-directory.ts';
+import { type Layout, newLayout, pdStateIn, readLayout, serverDirectories } from '../data-directory/layout.ts';
+import { type NodeRecord, readRecord, writeRecord } from '../data-directory/node-record.ts';
+import { describeLocalStore } from '../local-nodes/describe.ts';
+import { planLocalNodes } from '../local-nodes/plan.ts';
+import { localStoreBudgetMb, memorySettings } from '../memory-settings.ts';
 import { openPdComponent, type PdRoleOptions } from '../roles/pd.ts';
-import { RoleServer } from '../roles/role-server.ts';
 import { openStoreComponent, type StoreComponent } from '../roles/store.ts';
 import { exitOnUncaughtError } from '../uncaught-errors.ts';
 import { PROBE_TIMEOUT_MS } from './admission.ts';
 import { registerRolePlaceholders } from './membership.ts';
 import { moveNodes } from './move-nodes.ts';
-import { lockAndVerifyDirectory } from './node.ts';
-import { type NodeRecord, readRecord, writeRecord } from './node-directory.ts';
-import { checkNodeSettings, memberNameAt } from './settings.ts';
+import { checkNodeSettings, memberNameAt, nodeAddress } from './settings.ts';
 
 export interface RecoverFlags {
   readonly yes?: boolean;
@@ -55,58 +62,123 @@ function say(text: string): void {
   process.stdout.write(text);
 }
 
+/** A store of the directory, with the port on which it serves. */
+interface OwnStore extends StoreComponent {
+  readonly server: RoleServer;
+}
+
+/** Local nodes without a cluster need no record, and have none while an upgrade is held. */
+function isOwnCluster({ kind, topology }: Layout): boolean {
+  return kind === 'local-nodes' && !topology.isInCluster;
+}
+
+async function refusal({ directory, kind }: Layout): Promise<ConfigError> {
+  const hasPd = (await pdStateIn(realEnv.disk, serverDirectories(newLayout(directory)).pd)) !== 'none';
+  return new ConfigError(
+    kind === 'single-server' && hasPd
+      ? `${directory} holds a single server, which has no majority to lose and no address to move: start it with \`shoal start\``
+      : `${directory} is not the directory of a node: correct --data-dir, or use \`shoal ctl recover\` for separate roles`,
+  );
+}
+
+/** Describes the nodes of the directory as `shoal start` runs them, beginning with the one that can have a PD member. */
+function describeNodes(
+  given: Config,
+  layout: Layout,
+  record: NodeRecord | undefined,
+  flags: RecoverFlags,
+): readonly ProcessDescription[] {
+  const recorded = record === undefined ? '' : (record.moves?.[record.address] ?? record.address);
+  if (isOwnCluster(layout) && given.node.addr !== '')
+    throw new ConfigError(`--addr: ${layout.directory} belongs to no cluster, so its addresses follow from --sql-port`);
+  const config = isOwnCluster(layout)
+    ? given
+    : { ...given, node: { ...given.node, addr: given.node.addr || recorded } };
+  checkNodeSettings(config, flags);
+  if (layout.kind !== 'local-nodes') return [describeProcess('start', config, layout)];
+  const budgetMb = localStoreBudgetMb(layout.topology.nodes, config, realEnv.host);
+  return planLocalNodes(config, layout, layout.topology, budgetMb).map((plan) => describeLocalStore(plan, []));
+}
+
+/** Opens a store whose PD will be at `pdAddress`. `ofPd` closes after all stores. */
+async function openOwnStore(
+  description: ProcessDescription,
+  { log, pdAddress }: { readonly log: Logger; readonly pdAddress: string },
+  opened: ResourceStack,
+): Promise<OwnStore & { readonly ofPd: ResourceStack }> {
+  const { config, memory } = memorySettings(description, realEnv.host, log);
+  const env = { ...realEnv, host: memory.host };
+  const { store: directory } = description.directories;
+  const { claimed, storeClusterId } = await claimNodeDirectory(env, description.directories, opened);
+  if (storeClusterId === undefined) throw new ConfigError(`${directory} holds no data: recover another node`);
+  const server = await RoleServer.open({ env, config, log, memory }, description, opened);
+  registerRolePlaceholders(server.grpc);
+  const ofPd = opened.add(new ResourceStack());
+  const store = await openStoreComponent(server, { directory, claimed, endpoints: [pdAddress] }, opened);
+  await server.listen(opened);
+  return { ...store, server, ofPd };
+}
+
+async function moveAddresses(layout: Layout, record: NodeRecord, moves: string): Promise<void> {
+  const directories = serverDirectories(layout);
+  await withResource(new ResourceStack(), async (opened) => {
+    await claimNodeDirectory(realEnv, directories, opened);
+    const address = await moveNodes(realEnv.disk, directories, record, moves);
+    say(`Run the same command on every other node. Then start them all, this one at ${address}.\n`);
+  });
+}
+
 /** Rejects with ConfigError, before any change, if the recovery is unnecessary or declined. */
 export async function recoverNode(given: Config, flags: RecoverFlags): Promise<void> {
-  const { 'data-dir': directory } = given.server;
-  const record = await readRecord(realEnv.disk, directory);
-  if (record?.clusterId === undefined)
-    throw new ConfigError(
-      `${directory} is not the directory of a node: correct --data-dir, or use \`shoal ctl recover\` for separate roles`,
-    );
-  if (flags.move === undefined && (await readTopology(realEnv.disk, given)).nodes > 1)
-    throw new ConfigError(
-      `${directory} holds several local nodes: run \`shoal store\` on it and on each of its store-N folders, and recover them as separate roles (see docs/operate/nodes.md)`,
-    );
-  const node = { ...given.node, addr: given.node.addr || (record.moves?.[record.address] ?? record.address) };
-  // The store's warnings about the lost nodes would bury the question.
+  const { disk } = realEnv;
+  const layout = await readLayout(disk, given.server['data-dir']);
+  const record = await readRecord(disk, layout.directory);
+  if (record?.clusterId === undefined && !isOwnCluster(layout)) throw await refusal(layout);
+  if (flags.move !== undefined) {
+    if (record !== undefined && !isOwnCluster(layout)) return moveAddresses(layout, record, flags.move);
+    throw new ConfigError(`--move: ${layout.directory} belongs to no cluster, so just start it with other ports`);
+  }
+  const nodes = describeNodes(given, layout, record, flags);
+  const first = defined(nodes[0], 'a directory has a node');
+  const { config, directories } = first;
+  // The stores' warnings about the lost nodes would bury the question.
   const log = createLogger({ level: given.log.level === 'debug' ? 'debug' : 'error' });
   exitOnUncaughtError(log);
-  const { config, memory } = memorySettings('start', { ...given, node }, realEnv.host, log);
-  checkNodeSettings(config, flags);
-  const env = { ...realEnv, host: memory.host };
+  const address = nodeAddress(config);
   await withResource(new ResourceStack(), async (opened) => {
-    const { claimed, storeClusterId: clusterId } = await lockAndVerifyDirectory(env, directory, opened);
-    if (flags.move !== undefined) {
-      const address = await moveNodes(env.disk, directory, record, flags.move);
-      return say(`Run the same command on every other node. Then start them all, this one at ${address}.\n`);
-    }
-    if (clusterId === undefined) throw new ConfigError(`${directory} holds no data: recover another node`);
-    const server = await RoleServer.open({ env, config, log, memory }, { ...config.server, ...node }, opened);
-    registerRolePlaceholders(server.grpc);
-    const ofPd = opened.add(new ResourceStack());
-    const address = server.advertisedAddress;
-    const store = await openStoreComponent(server, { directory, claimed, endpoints: [address] }, opened);
-    await server.listen(opened);
-    const losses = await assessLosses(server, store, record);
+    const open = (node: ProcessDescription): ReturnType<typeof openOwnStore> =>
+      openOwnStore(node, { log, pdAddress: address }, opened);
+    const own = await open(first);
+    const stores: OwnStore[] = [own];
+    // A local node whose folder is gone is lost like any other.
+    for (const node of nodes.slice(1))
+      if ((await readStoreIdentity(disk, node.directories.store)) !== undefined) stores.push(await open(node));
+    const losses = await assessLosses(own, stores, directories.pd, record ?? { address, peers: [] });
     if (losses.lostStores.length === 0) return say('There is nothing to recover. Start the node with `shoal start`.\n');
     say(describeLosses(losses));
     if (flags.yes !== true) await requireConfirmation('');
-    await openPdComponent(server, rebuiltMember(server, losses), ofPd);
+    await openPdComponent(own.server, rebuiltMember(own.server, directories.pd, losses), own.ofPd);
     // The former address stays, so that the next start deregisters it.
-    await writeRecord(env.disk, directory, { ...record, peers: [], moves: undefined });
-    await store.node.registered;
-    const outcome = await waitForRecovery(store.pd, say);
+    if (record !== undefined) await writeRecord(disk, directories.data, { ...record, peers: [], moves: undefined });
+    await own.node.registered;
+    const outcome = await waitForRecovery(own.pd, say);
     say(outcomeOf(outcome));
     if (outcome.problem !== null) process.exitCode = 1;
+    else if (isOwnCluster(layout)) say('Start the server with `shoal start`.\n');
     else say(`Start this node at ${address} with \`shoal start\`, and let empty nodes join it.\n`);
   });
 }
 
 /** Asks every known node whether it runs. Rejects with ConfigError if the running ones have a quorum. */
-async function assessLosses(server: RoleServer, { node, pd }: StoreComponent, record: NodeRecord): Promise<Losses> {
+async function assessLosses(
+  { server, pd }: OwnStore,
+  own: readonly OwnStore[],
+  directory: string,
+  record: NodeRecord,
+): Promise<Losses> {
   const { env, config } = server.process;
-  const { links, advertisedAddress } = server;
-  const directory = `${config.server['data-dir']}/pd`;
+  const { links } = server;
+  const ownAddresses = own.map((store) => store.server.advertisedAddress);
   const { members: stored, cluster } = await readSurvivorState(env.disk, directory);
   const moved = (address: string): string => record.moves?.[address] ?? address;
   const members =
@@ -118,7 +190,7 @@ async function assessLosses(server: RoleServer, { node, pd }: StoreComponent, re
   const unfinished = isUnfinished ? recovery.lostStores : [];
   const stores = [...(cluster?.stores.values() ?? [])].filter(({ state }) => state !== 'tombstone');
   const others = new Set([...members, ...stores.map(({ address }) => moved(address)), ...config.node.join]);
-  others.delete(advertisedAddress);
+  for (const address of ownAddresses) others.delete(address);
   const probes = await Promise.all([...others].map((address) => probe(server, address, pd.clusterId)));
   const up = probes.filter(({ address, hasMember }) => hasMember && members.includes(address)).length;
   if (probes.some(({ hasLeader }) => hasLeader) || (up > 0 && 2 * (up + Math.min(stored.length, 1)) > members.length))
@@ -126,8 +198,8 @@ async function assessLosses(server: RoleServer, { node, pd }: StoreComponent, re
       'the cluster has not lost its majority: start this node with `shoal start`. If regions then lack a quorum, run `shoal ctl recover`',
     );
   const running = probes.flatMap(({ address, hasStore }) => (hasStore ? [address] : []));
-  const survivors = await fetchRebuildReports([advertisedAddress, ...running], links);
-  const peers = node.store.regions.flatMap(({ region }) => region.peers);
+  const survivors = await fetchRebuildReports([...ownAddresses, ...running], links);
+  const peers = own.flatMap(({ node }) => node.store.regions).flatMap(({ region }) => region.peers);
   const expected = [...stores, ...peers.filter(({ storeId }) => cluster?.stores.has(storeId) !== true)];
   const silent = expected
     .map(({ storeId }) => storeId)
@@ -168,12 +240,16 @@ do that instead. If only their addresses have changed, use --move, which loses n
 `;
 }
 
-function rebuiltMember({ process, links, advertisedAddress: address }: RoleServer, losses: Losses): PdRoleOptions {
+function rebuiltMember(
+  { links, advertisedAddress: address }: RoleServer,
+  directory: string,
+  losses: Losses,
+): PdRoleOptions {
   // A fresh member id keeps the lost members from recognizing this one if they come back.
   const self = { memberId: newMemberId(links.random), name: memberNameAt(address), address };
   return {
     name: self.name,
-    directory: `${process.config.server['data-dir']}/pd`,
+    directory,
     beginning: {
       kind: 'rebuild',
       self,

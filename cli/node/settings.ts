@@ -16,6 +16,11 @@ export function nodeAddress({ node }: Config): string {
   return node['advertise-addr'] || node.addr;
 }
 
+export function joinsAnotherNode(config: Config): boolean {
+  const [first] = config.node.join;
+  return first !== undefined && first !== nodeAddress(config);
+}
+
 /** Returns the host of the MySQL and status ports, as the cluster lists it. */
 export function gatewayHost(config: Config): string {
   const { host } = config.server;

@@ -2,15 +2,15 @@
 
 import { callOnce, nodepb, rpcErrorOf } from '../../base/rpc/index.ts';
 import { nodesDownProblem } from '../../dashboard/index.ts';
-import type { RoleServer } from '../roles/role-server.ts';
-import { type StartingProcess, WAITING_FOR_CLUSTER } from '../status/early-status.ts';
+import { type StartingProcess, WAITING_FOR_CLUSTER } from '../assembly/process-status.ts';
+import type { RoleServer } from '../assembly/role-server.ts';
 import type { Membership } from './membership.ts';
 
 /** Shorter than the timeout of the health check. */
 const PROBE_TIMEOUT_MS = 1000;
 
 /** Returns why the store or the PD member has stopped, if one has. */
-export function nodeFailure({ store }: RoleServer, { pdMember }: Membership): Error | undefined {
+function nodeFailure({ store }: RoleServer, { pdMember }: Membership): Error | undefined {
   return store?.store.failure ?? pdMember?.replica.failure;
 }
 

@@ -8,8 +8,10 @@ import { join } from 'node:path';
 import { ConfigError, realEnv, withResolvers } from '../../base/index.ts';
 import type { Config } from '../config.ts';
 import { withSharedBudget } from '../memory-settings.ts';
-import { printReady, untilStopped } from '../run-role.ts';
+import { printReady, untilStopped } from '../run-process.ts';
+import { Supervisor } from '../supervisor/supervisor.ts';
 import { certificatesIn, playgroundTlsFlags, prepareCertificates } from './certificates.ts';
+import { type ChildFlags, childPlanOf, untilReady } from './children.ts';
 import {
   HOST,
   MAX_PORT,
@@ -22,8 +24,6 @@ import {
   ROLES,
   type RoleCounts,
 } from './layout.ts';
-import { ProcessGroup } from './process-group.ts';
-import type { ChildFlags, RoleProcess } from './role-process.ts';
 import { checkTikvNodes, fatalErrorOf, tikvCommandOf, untilTikvReplicates } from './tikv/launch.ts';
 import { type NodePlacement, planTikv, REPLICAS } from './tikv/nodes.ts';
 import { findTikvPrograms } from './tikv/programs.ts';
@@ -43,6 +43,11 @@ export interface PlaygroundFlags extends ChildFlags {
   readonly basePort: number;
   readonly memoryBudgetMb?: number;
   readonly json?: boolean;
+}
+
+interface StartedProcess {
+  readonly plan: PlannedProcess;
+  readonly pid: number | undefined;
 }
 
 const DEFAULT_COUNTS: RoleCounts = { node: 3, pd: 3, store: 3, columnar: 0, sql: 2, binlog: 1 };
@@ -157,7 +162,7 @@ function printMessage(text: string): void {
   process.stderr.write(`[playground] ${text}\n`);
 }
 
-function printStartupSummary(parts: readonly RoleProcess[], { dataDir, json, tls, tikv }: PlaygroundFlags): void {
+function printStartupSummary(parts: readonly StartedProcess[], { dataDir, json, tls, tikv }: PlaygroundFlags): void {
   if (json === true) {
     const lines = parts.map(({ plan: { role, name, port, statusPort, directory }, pid }) => ({
       role,
@@ -183,15 +188,20 @@ function printStartupSummary(parts: readonly RoleProcess[], { dataDir, json, tls
 }
 
 /** Starts the roles in order, and the processes of each role in parallel. Returns false if one fails to start. */
-async function startRoles(group: ProcessGroup, planned: readonly PlannedProcess[], dataDir: string): Promise<boolean> {
-  const signal = group.stopping;
+async function startRoles(
+  planned: readonly PlannedProcess[],
+  dataDir: string,
+  signal: AbortSignal,
+  start: (plan: PlannedProcess) => Promise<boolean>,
+): Promise<boolean> {
   const nodes = planned.flatMap(({ tikv }) => tikv ?? []);
   const formerStores = previousProcessCount(dataDir, 'store');
   const isNew = formerStores === 0;
   if (!isNew && formerStores < Math.min(REPLICAS, nodes.filter(({ role }) => role === 'store').length))
     printMessage('PD keeps its number of replicas; raise it with `pd-ctl config set max-replicas N`');
   for (const role of ROLES)
-    if (signal.aborted || !(await group.start(planned.filter((one) => one.role === role)))) return false;
+    if (signal.aborted || (await Promise.all(planned.filter((one) => one.role === role).map(start))).includes(false))
+      return false;
   if (nodes.length > 0 && isNew && !(await untilTikvReplicates(nodes, signal)) && !signal.aborted)
     printMessage('some regions still lack replicas, so the cluster may not survive the loss of a store yet');
   return true;
@@ -216,18 +226,28 @@ export async function runPlayground(flags: PlaygroundFlags, config: Config): Pro
   if (flags.tls === true) await prepareCertificates(flags.dataDir);
   let isReady = false;
   const exited = withResolvers<false>();
-  const group = new ProcessGroup(flags, (ended, ending) => {
-    reportExit(ended, ending, isReady);
-    // If a process exits during the startup, the others might wait for it forever.
-    if (!isReady || group.parts.length === 0) exited.resolve(false);
-  });
+  const supervisor = new Supervisor();
+  const started: StartedProcess[] = [];
+  const start = (plan: PlannedProcess): Promise<boolean> => {
+    const child = supervisor.start(childPlanOf(plan, flags), (ending) => {
+      reportExit(plan, ending, isReady);
+      // If a process exits during the startup, the others might wait for it forever.
+      if (!isReady || supervisor.childCount === 0) exited.resolve(false);
+    });
+    started.push({ plan, pid: child.process.pid });
+    return untilReady(plan, child.process);
+  };
   const stopped = untilStopped();
-  const outcome = await Promise.race([startRoles(group, planned, flags.dataDir), stopped, exited.promise]);
+  const outcome = await Promise.race([
+    startRoles(planned, flags.dataDir, supervisor.stopping, start),
+    stopped,
+    exited.promise,
+  ]);
   if (outcome === true) {
     isReady = true;
-    printStartupSummary(group.parts, flags);
+    printStartupSummary(started, flags);
     await Promise.race([stopped, exited.promise]);
   }
-  await group.end();
+  await supervisor.stop();
   if (outcome === false) process.exitCode = 1;
 }

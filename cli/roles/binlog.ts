@@ -1,9 +1,10 @@
 /**
- * `shoal binlog`: a node that writes the binary log of a cluster and serves it to the gateways, which relay it to
+ * The role 'binlog': a node that writes the binary log of a cluster and serves it to the gateways, which relay it to
  * replicas and CDC tools. If there are several nodes, they write identical files.
  */
 
 import { Metrics, type ResourceStack } from '../../base/index.ts';
+import { binlogpb } from '../../base/rpc/index.ts';
 import { type BinlogNode, openBinlogNode, type PeerBinlogNodes } from '../../binlog/index.ts';
 import {
   addBinlogService,
@@ -16,14 +17,16 @@ import {
 } from '../../binlog/remote/index.ts';
 import { ClockSkew, serverUuid as readServerUuid } from '../../sql/index.ts';
 import { openClusterClock } from '../../tikv-lite/index.ts';
+import type { Assembly, Role } from '../assembly/assembly.ts';
+import type { OpenedRole } from '../assembly/process.ts';
+import { reportOf } from '../assembly/process-status.ts';
+import type { RoleServer } from '../assembly/role-server.ts';
 import { watchClock } from '../clock-watch.ts';
 import { addressText, lockDirectory } from '../cluster-options.ts';
-import type { ProcessContext, RunningRole } from '../run-role.ts';
 import { registerBinlogMetrics } from '../status/binlog-metrics.ts';
 import type { StatusSource } from '../status/status-server.ts';
 import { expectedBinlogNodes, startFormatUpgrade, startGcBarrierRenewal } from './binlog-members.ts';
 import { type ClusterConnection, connectCluster } from './connect-cluster.ts';
-import { RoleServer } from './role-server.ts';
 
 /** The shutdown timeout. The files are safe even without a graceful shutdown. */
 const CLOSE_TIMEOUT_MS = 10_000;
@@ -86,16 +89,23 @@ export async function announceBinlog(
   return server.registerRole({ ...role, type: 'binlog', tables: ['binlog'] }, opened);
 }
 
-/** Starts the node, waiting for as long as the cluster is unreachable. Rejects if a step fails. */
-export async function openRole(parts: ProcessContext, opened: ResourceStack): Promise<RunningRole> {
-  const { env, config } = parts;
-  const { binlog: settings } = config;
-  opened.add(await lockDirectory(env.disk, settings['data-dir']), (lock) => lock.release());
-  const server = await RoleServer.open(parts, settings, opened);
-  const place = { directory: settings['data-dir'], ...(await connectCluster(server, opened)) };
+async function openBinlog(assembly: Assembly): Promise<OpenedRole> {
+  const { binlog: directory, store } = assembly.description.directories;
+  const isLocked = directory === store && assembly.find('store') !== undefined;
+  if (!isLocked) assembly.opened.add(await lockDirectory(assembly.process.env.disk, directory), (it) => it.release());
+  const server = assembly.need('server');
+  const place = { directory, ...(await connectCluster(assembly)) };
+  const { opened } = assembly;
   const component = await openBinlogComponent(server, place, opened);
   const address = await server.listen(opened);
-  const greeting = `The binary log is ready on ${addressText(address)}: replicas connect to any SQL gateway`;
-  const source = await announceBinlog(server, component, place, opened);
-  return { ...(await server.serve('binlog', source, greeting, opened)), closesWithinMs: CLOSE_TIMEOUT_MS };
+  assembly.status.add(reportOf(await announceBinlog(server, component, place, opened)));
+  return {
+    greeting: `The binary log is ready on ${addressText(address)}: replicas connect to any SQL gateway`,
+    closesWithinMs: CLOSE_TIMEOUT_MS,
+  };
 }
+
+export const binlogRole: Role = {
+  reserveServices: (grpc) => grpc.addPlaceholderService(binlogpb.BinaryLogDefinition),
+  open: openBinlog,
+};

@@ -1,44 +1,42 @@
 /**
- * `shoal columnar`: a node that holds shards of the cluster's columnar replicas and executes query fragments for the
- * gateways.
+ * The role 'columnar': a node that holds shards of the cluster's columnar replicas and executes query fragments for
+ * the gateways.
  */
 
 import { join } from 'node:path';
-import { ConfigError, Metrics, type ResourceStack, TemporaryFiles, withResolvers } from '../../base/index.ts';
+import { ConfigError, Metrics, TemporaryFiles, withResolvers } from '../../base/index.ts';
+import { columnar as columnarpb } from '../../base/rpc/index.ts';
 import { PdError } from '../../pd/index.ts';
 import { ColumnarNode, withColumnarNodeList } from '../../sql/index.ts';
-import { addressText, lockDirectory, parseAddress } from '../cluster-options.ts';
+import type { Assembly, Role } from '../assembly/assembly.ts';
+import type { OpenedRole } from '../assembly/process.ts';
+import { reportOf } from '../assembly/process-status.ts';
+import { addressText, lockDirectory } from '../cluster-options.ts';
 import { addColumnarService, buildAndNodeVersion, GrpcColumnarTransport } from '../columnar/grpc-links.ts';
 import { columnarSettings } from '../helper-settings.ts';
-import type { ProcessContext, RunningRole } from '../run-role.ts';
 import { exportMetric } from '../status/metric-definitions.ts';
 import { connectCluster } from './connect-cluster.ts';
-import { RoleServer } from './role-server.ts';
 
-/** Starts the node, waiting for as long as the cluster is unreachable. Rejects if a step fails. */
-export async function openRole(parts: ProcessContext, opened: ResourceStack): Promise<RunningRole> {
-  const { env, config, memory } = parts;
-  const { columnar: settings } = config;
-  const wanted = parseAddress(settings.addr);
-  if (wanted.port === 0)
-    throw new ConfigError('columnar.addr: the port cannot be 0, because the node registers this address with PD');
+async function openColumnar(assembly: Assembly): Promise<OpenedRole> {
+  const { env, memory } = assembly.process;
   const { disk } = env;
-  const directory = settings['data-dir'];
-  opened.add(await lockDirectory(disk, directory), (lock) => lock.release());
-  const server = await RoleServer.open(parts, settings, opened);
-  const { pd, storage, feed, history } = await connectCluster(server, opened);
+  const directory = assembly.description.directories.columnarNode;
+  assembly.opened.add(await lockDirectory(disk, directory), (lock) => lock.release());
+  const server = assembly.need('server');
+  const { pd, storage, feed, history } = await connectCluster(assembly);
+  const { opened } = assembly;
   await history.discardAbandonedReplicas(disk, join(directory, 'columnar'));
   const temporary = join(directory, 'tmp');
   const temporaryFiles = await TemporaryFiles.open(disk, {
     directory: temporary,
     quotaBytes: Number.MAX_SAFE_INTEGER,
   });
-  const columnar = columnarSettings(parts, temporary, { feed: history.untilFork(feed) });
+  const columnar = columnarSettings(assembly.process, temporary, { feed: history.untilFork(feed) });
   if (columnar === undefined) throw new ConfigError('a columnar node cannot run with columnar.mode = off');
   const links = opened.add(new GrpcColumnarTransport({ ...server.links, pd }));
   let node: ColumnarNode | undefined;
   addColumnarService(server.grpc, () => node);
-  await server.listen(opened);
+  const address = await server.listen(opened);
   const { promise: expelled, resolve: remove } = withResolvers<string>();
   node = opened.add(
     await ColumnarNode.open({
@@ -61,9 +59,15 @@ export async function openRole(parts: ProcessContext, opened: ResourceStack): Pr
   const health = async (): Promise<void> => void (await storage.currentTs());
   const role = { role: 'Columnar node', metrics, status: () => ({ columnar: running.status() }), health };
   const source = server.registerRole({ ...role, type: 'tiflash', tables: ['columnar', 'helper'] }, opened);
-  const greeting = `The columnar node is ready on ${addressText(wanted)}: add replicas with ALTER TABLE … SET TIFLASH REPLICA 1`;
-  return { ...(await server.serve('columnar', source, greeting, opened)), expelled };
+  const greeting = `The columnar node is ready on ${addressText(address)}: add replicas with ALTER TABLE … SET TIFLASH REPLICA 1`;
+  assembly.status.add(reportOf(source));
+  return { greeting, expelled };
 }
+
+export const columnarRole: Role = {
+  reserveServices: (grpc) => grpc.addPlaceholderService(columnarpb.ColumnarDefinition),
+  open: openColumnar,
+};
 
 function rethrowAsConfigError(error: unknown): never {
   if (!(error instanceof PdError) || error.kind !== 'invalid-value') throw error;

@@ -1,4 +1,4 @@
-/** `shoal pd`: runs one member of the placement driver (PD) as a separate process. */
+/** The role 'pd': one member of the placement driver (PD). A node opens its member with the same code. */
 
 import { ConfigError, type Env, Metrics, MIN_KEY, pause, type ResourceStack } from '../../base/index.ts';
 import { NO_PD_LEADER } from '../../dashboard/index.ts';
@@ -17,14 +17,16 @@ import {
   rebuildStateFromStores,
   verifyMemberDirectory,
 } from '../../pd/rpc/index.ts';
+import type { Assembly, Role } from '../assembly/assembly.ts';
+import type { OpenedRole } from '../assembly/process.ts';
+import { reportOf } from '../assembly/process-status.ts';
+import type { RoleServer } from '../assembly/role-server.ts';
 import { addressText, lockDirectory, lockInKernel } from '../cluster-options.ts';
 import { addAdmissionService } from '../node/admission.ts';
-import type { ProcessContext, RunningRole } from '../run-role.ts';
 import { scheduleOf } from '../schedule-options.ts';
 import { registerHealthMetric } from '../status/health-metric.ts';
 import { exportMetric, exportMetrics } from '../status/metric-definitions.ts';
 import type { StatusSource } from '../status/status-server.ts';
-import { RoleServer } from './role-server.ts';
 
 const MAX_SHOWN_REGIONS = 1000;
 const REGION_SCAN_LIMIT = 100_000;
@@ -185,22 +187,28 @@ export async function openPdComponent(
   return { member, source: server.registerRole({ ...role, type: 'pd', tables: ['pd', 'raft'] }, opened) };
 }
 
-/** Starts the member. Rejects with DiskError, ConfigError or a listen error. */
-export async function openRole(parts: ProcessContext, opened: ResourceStack): Promise<RunningRole> {
-  const { env, config } = parts;
-  const server = await RoleServer.open(parts, config.pd, opened);
-  const { name, 'data-dir': directory } = config.pd;
-  const beginning = bootstrapModeOf(server);
-  const { member, source } = await openPdComponent(server, { name, directory, beginning }, opened);
+/** Rejects with DiskError, ConfigError or a listen error. */
+async function openPd(assembly: Assembly): Promise<OpenedRole> {
+  const { process, description, opened } = assembly;
+  const server = assembly.need('server');
+  const place = {
+    name: process.config.pd.name,
+    directory: description.directories.pd,
+    beginning: bootstrapModeOf(server),
+  };
+  const { member, source } = await openPdComponent(server, place, opened);
   const address = await server.listen(opened);
   member.setAddress(server.advertisedAddress);
-  const greeting = `The placement driver is ready: give stores and gateways --pd ${addressText(address)}`;
-  const running = await server.serve('pd', source, greeting, opened);
-  await awaitSingleMemberElection(env, member);
-  // Transfer leadership while the connections to the other members are still open.
-  opened.add(member, (it) => it.transferLeadership());
-  return running;
+  assembly.status.add(reportOf(source));
+  await awaitSingleMemberElection(process.env, member);
+  assembly.provide('pdAccess', { endpoints: [server.advertisedAddress], ownMember: member });
+  return {
+    greeting: `The placement driver is ready: give stores and gateways --pd ${addressText(address)}`,
+    handOver: () => member.transferLeadership(),
+  };
 }
+
+export const pdRole: Role = { open: openPd };
 
 /**
  * Waits for a single-member PD to become the leader. With several members it does not wait, because the others may not

@@ -1,6 +1,7 @@
-/** `shoal store`: runs one storage node of a cluster as a separate process. */
+/** The role 'store': one storage node of a cluster. */
 
-import { ConfigError, Metrics, type ResourceStack, withResolvers } from '../../base/index.ts';
+import { Metrics, type ResourceStack, withResolvers } from '../../base/index.ts';
+import { cdcpb, deadlock, debugpb, tikvpb } from '../../base/rpc/index.ts';
 import { HeatHistory } from '../../dashboard/index.ts';
 import { GrpcPdClient, type GrpcPdClientOptions } from '../../pd/rpc/index.ts';
 import {
@@ -18,25 +19,34 @@ import {
   GrpcLeaderCheckClient,
   GrpcStoreTransport,
 } from '../../tikv-lite/server/index.ts';
-import { addressText, parseAddress, pdEndpoints } from '../cluster-options.ts';
-import type { ProcessContext, RunningRole } from '../run-role.ts';
+import type { Assembly, Role } from '../assembly/assembly.ts';
+import type { OpenedRole } from '../assembly/process.ts';
+import { reportOf } from '../assembly/process-status.ts';
+import type { RoleServer } from '../assembly/role-server.ts';
+import { addressText } from '../cluster-options.ts';
 import { storeOptionsOf } from '../schedule-options.ts';
 import { LeaderChanges } from '../status/leader-changes.ts';
 import { exportMetric } from '../status/metric-definitions.ts';
 import type { StatusSource } from '../status/status-server.ts';
 import { registerStoreMetrics } from '../status/store-metrics.ts';
-import { RoleServer } from './role-server.ts';
+
+const SERVICES = [
+  tikvpb.TikvDefinition,
+  cdcpb.ChangeDataDefinition,
+  deadlock.DeadlockDefinition,
+  debugpb.DebugDefinition,
+] as const;
 
 export interface StoreRoleOptions extends Pick<GrpcPdClientOptions, 'endpoints' | 'ownMember' | 'clusterId'> {
   readonly directory: string;
-  readonly claimed?: LockedDirectory;
+  readonly claimed?: LockedDirectory | undefined;
 }
 
 export interface StoreComponent {
   readonly node: StoreNode;
   readonly pd: GrpcPdClient;
   readonly source: StatusSource;
-  /** See `RunningRole.expelled`. */
+  /** See `OpenedRole.expelled`. */
   readonly expelled: Promise<string>;
 }
 
@@ -126,19 +136,30 @@ export async function openStoreComponent(
   };
 }
 
-/** Starts the store and resolves once it is registered with PD. Rejects if a step fails. */
-export async function openRole(parts: ProcessContext, opened: ResourceStack): Promise<RunningRole> {
-  const { config } = parts;
-  const { store: settings } = config;
-  if (parseAddress(settings.addr).port === 0)
-    throw new ConfigError('store.addr: the port cannot be 0, because the store registers this address with PD');
-  const server = await RoleServer.open(parts, settings, opened);
-  const place = { directory: settings['data-dir'], endpoints: pdEndpoints(config) };
-  const { node, source, expelled } = await openStoreComponent(server, place, opened);
+/** Resolves once the store is registered with PD. */
+async function openStore(assembly: Assembly): Promise<OpenedRole> {
+  const { description, opened, hasSeveralRoles } = assembly;
+  const server = assembly.need('server');
+  const place = {
+    ...assembly.pdAccess,
+    directory: description.directories.store,
+    claimed: assembly.find('node')?.claimed,
+  };
+  const { node, pd, source, expelled } = await openStoreComponent(server, place, server.behindPort(opened));
   const address = await server.listen(opened);
+  assembly.status.add(reportOf(hasSeveralRoles ? { ...source, status: () => ({ store: source.status() }) } : source));
   await node.registered;
-  const greeting = `Store ${node.storeId} is ready on ${addressText(address)}`;
-  const running = await server.serve('store', source, greeting, opened);
-  opened.add(node, (it) => it.handOver());
-  return { ...running, expelled };
+  assembly.provide('store', { node, pd });
+  return {
+    greeting: hasSeveralRoles ? undefined : `Store ${node.storeId} is ready on ${addressText(address)}`,
+    handOver: () => node.handOver(),
+    expelled,
+  };
 }
+
+export const storeRole: Role = {
+  reserveServices: (grpc) => {
+    for (const service of SERVICES) grpc.addPlaceholderService(service);
+  },
+  open: openStore,
+};

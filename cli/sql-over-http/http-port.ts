@@ -14,9 +14,9 @@ import {
   TrustedProxies,
 } from '../../sql/index.ts';
 import { acceptHttps } from '../accept-https.ts';
+import type { ProcessContext } from '../assembly/process.ts';
 import type { ServerCertificate } from '../certificates/server-certificate.ts';
 import { isWildcard } from '../node/settings.ts';
-import type { ProcessContext } from '../run-role.ts';
 import { FORWARDED_HEADER, GatewayForwarder } from './gateway-forwarder.ts';
 import { SocketExchange } from './socket-exchange.ts';
 

@@ -3,8 +3,8 @@
 import { X509Certificate } from 'node:crypto';
 import { type Metrics, recoverWith } from '../../base/index.ts';
 import type { RpcCertificates, RpcSecurity } from '../../base/rpc/index.ts';
+import type { ProcessContext } from '../assembly/process.ts';
 import { certificatesIn } from '../certificates/trust.ts';
-import type { ProcessContext } from '../run-role.ts';
 import { exportMetric, exportMetrics } from './metric-definitions.ts';
 
 type Pem = string | Uint8Array;

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createLogger, type Host, realEnv } from '../../base/index.ts';
+import { describeProcess } from '../../cli/assembly/presets.ts';
 import { configSchema, SERVER_COMMANDS, type ServerCommand } from '../../cli/config.ts';
 import { memorySettings, withSharedBudget } from '../../cli/memory-settings.ts';
 
@@ -15,7 +16,10 @@ function settle(command: ServerCommand, memoryMb: number, settings: object = {})
   const warnings: string[] = [];
   const log = createLogger({ level: 'silent' });
   log.warn = (_: unknown, message?: string) => void warnings.push(message ?? '');
-  return { ...memorySettings(command, configSchema.parse(settings), machine(memoryMb), log), warnings };
+  return {
+    ...memorySettings(describeProcess(command, configSchema.parse(settings)), machine(memoryMb), log),
+    warnings,
+  };
 }
 
 const budget = (megabytes: number) => ({ limits: { 'memory-budget-mb': megabytes } });

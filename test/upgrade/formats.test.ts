@@ -17,7 +17,7 @@ import {
 import { NEWEST_EVENT_FORMAT, NEWEST_FEATURE_VERSION, version } from '../../base/index.ts';
 import { FORMAT as BINLOG_VERDICTS } from '../../binlog/compare/stored-verdicts.ts';
 import { FORMAT as BINLOG_CHECKPOINT } from '../../binlog/files/checkpoint.ts';
-import { FORMAT as NODE_RECORD } from '../../cli/node/node-directory.ts';
+import { FORMAT as NODE_RECORD } from '../../cli/data-directory/node-record.ts';
 import { FORMAT as EMBEDDED_SNAPSHOT } from '../../embedded/snapshot.ts';
 import { BROWSER_FORMAT } from '../../embedded/tabs/shared-backend.ts';
 import { SPATIAL_INDEX_FORMAT, STRING_KEY_FORMAT } from '../../engine/index.ts';

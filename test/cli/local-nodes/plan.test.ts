@@ -2,16 +2,19 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { MemoryDisk } from '../../../base/index.ts';
+import { defined, MemoryDisk } from '../../../base/index.ts';
 import { configSchema } from '../../../cli/config.ts';
+import { readLayout, writeTopology } from '../../../cli/data-directory/layout.ts';
 import { type LocalNodePlan, planLocalNodes } from '../../../cli/local-nodes/plan.ts';
-import { readTopology, resolveTopology, writeTopology } from '../../../cli/local-nodes/server-directory.ts';
+import { resolveTopology } from '../../../cli/local-nodes/topology.ts';
 
 async function start(disk: MemoryDisk, server: object, node: object = {}): Promise<readonly LocalNodePlan[]> {
   const config = configSchema.parse({ server: { 'data-dir': '/d', ...server }, node });
-  await disk.makeDirectory('/d');
-  const topology = resolveTopology(config, await readTopology(disk, config));
-  const plans = planLocalNodes(config, topology, 1000);
+  await disk.makeDirectory('/d/pd');
+  const layout = await readLayout(disk, '/d');
+  const topology = defined(resolveTopology(config, layout), 'the server has local nodes');
+  const plans = planLocalNodes(config, layout, topology, 1000);
+  await disk.replaceFile('/d/pd/member', Buffer.from('{}'));
   await writeTopology(disk, '/d', topology);
   return plans;
 }
@@ -37,8 +40,6 @@ test('a directory remembers its nodes, its shared port and its cluster', async (
   const disk = new MemoryDisk();
   assert.deepEqual(ownPorts(await start(disk, { stores: 2, gateways: 3 })), [4000, 4001, 4002]);
   assert.deepEqual(ownPorts(await start(disk, { stores: 2 })), [4000, false, false]);
-  await assert.rejects(start(disk, { stores: 1 }), /3 stores hold the data/);
-  await assert.rejects(start(disk, { cores: 2 }), /3 stores hold the data/);
   await start(disk, { cores: 3 });
   assert.deepEqual(ownPorts(await start(disk, {})), [false, false, false]);
   await assert.rejects(start(disk, { 'hold-upgrade': true }, { addr: 'a:1' }), /cannot be rolled back/);
@@ -46,6 +47,16 @@ test('a directory remembers its nodes, its shared port and its cluster', async (
   await assert.rejects(start(disk, {}), /belongs to a cluster/);
   await disk.replaceFile('/d/LOCAL_NODES', Buffer.from('{'));
   await assert.rejects(start(disk, {}), /LOCAL_NODES is damaged/);
+});
+
+test('a lower number of cores or stores removes nodes, but not while an upgrade is held or a cluster is started', async () => {
+  const disk = new MemoryDisk();
+  await start(disk, { stores: 3, gateways: 4 });
+  await assert.rejects(start(disk, { cores: 2, 'hold-upgrade': true }), /finish the upgrade before you lower/);
+  await assert.rejects(start(disk, { cores: 2 }, { addr: 'a:1' }), /in a start without this flag first/);
+  assert.deepEqual(ownPorts(await start(disk, { stores: 2 })), [4000, false]);
+  assert.deepEqual(ownPorts(await start(disk, { cores: 1 })), [false]);
+  assert.deepEqual(ownPorts(await start(disk, {})), [false]);
 });
 
 test('the most nodes and gateways have distinct ports', async () => {

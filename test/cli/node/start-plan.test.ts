@@ -4,8 +4,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MemoryDisk } from '../../../base/index.ts';
 import { type Config, configSchema } from '../../../cli/config.ts';
-import { type DirectoryState, planStart, readRecord, writeRecord } from '../../../cli/node/node-directory.ts';
+import type { DirectoryState } from '../../../cli/data-directory/claim-directory.ts';
+import { readRecord, writeRecord } from '../../../cli/data-directory/node-record.ts';
 import { checkNodeSettings, gatewayHost } from '../../../cli/node/settings.ts';
+import { planStart } from '../../../cli/node/start-plan.ts';
 import { refuseNodeDirectory } from '../../../tikv-lite/index.ts';
 
 const EMPTY: DirectoryState = { record: undefined, storeClusterId: undefined, pd: 'none' };

@@ -1,0 +1,74 @@
+/** The description of a server process. It is plain data: `presets.ts` derives it from a command, and `assemble.ts` builds it. */
+
+import type { Address } from '../../base/index.ts';
+import type { Config, ServerCommand } from '../config.ts';
+import type { Directories } from '../data-directory/layout.ts';
+
+/** `ROLES` in `presets.ts` says what each role does and needs. */
+export type RoleName =
+  | 'standalone-store'
+  | 'standalone-binlog'
+  | 'standalone-sql'
+  | 'pd'
+  | 'node-pd'
+  | 'store'
+  | 'supervisor-link'
+  | 'binlog'
+  | 'node-binlog'
+  | 'columnar'
+  | 'gateway';
+
+/** A command, or `shoal start` as a node. */
+export type PresetName = ServerCommand | 'node';
+
+/** The gRPC port, which all roles of a process share. */
+export interface RpcListener {
+  readonly address: string;
+  /** Empty if other processes connect to `address`. */
+  readonly advertisedAddress: string;
+  readonly isTikvOnly: boolean;
+}
+
+export interface Listeners {
+  readonly rpc?: RpcListener;
+  readonly status: Address;
+  /** The host under which the cluster lists the MySQL and status ports, if it is not the one that they listen on. */
+  readonly advertisedHost?: string;
+  /** Set on a local node. Otherwise the SQL layer listens on the ports of the configuration. */
+  readonly mysql?: {
+    /** The supervisor listens on the port, and hands its connections to the local nodes. */
+    readonly isShared: boolean;
+    readonly hasOwnPort: boolean;
+    /** Tells a gateway without a port apart from the others. */
+    readonly advertisedPort: number | undefined;
+  };
+}
+
+/** A node's place among the local nodes of its machine. */
+export interface MachinePeers {
+  readonly isFirst: boolean;
+  readonly isInCluster: boolean;
+  /** The addresses of PD that the first node has found. They are empty on that node. */
+  readonly endpoints: readonly string[];
+}
+
+/** How the process finds the others. */
+export type Peers =
+  | { readonly kind: 'none' }
+  | { readonly kind: 'pd'; readonly endpoints: readonly string[] }
+  /** A node also remembers its peers in its directory. */
+  | { readonly kind: 'nodes'; readonly join: readonly string[]; readonly machine?: MachinePeers };
+
+export interface ProcessDescription {
+  /** Names the gRPC port in the output, and sets the least memory that the process needs. */
+  readonly preset: PresetName;
+  /** The roles open in this order, and close in the reverse one. */
+  readonly roles: readonly RoleName[];
+  readonly directories: Directories;
+  readonly listeners: Listeners;
+  readonly peers: Peers;
+  /** The remaining settings. Roles read them from `ProcessContext`, where the memory sizes are those in effect. */
+  readonly config: Config;
+  /** What the log says at startup about settings that are ignored or deprecated. */
+  readonly warnings?: readonly string[];
+}

@@ -1,0 +1,42 @@
+/** What a role can provide for the later roles of its process. */
+
+import type { LocalGcHold } from '../../backup/index.ts';
+import type { Env } from '../../base/index.ts';
+import type { BinlogNode } from '../../binlog/index.ts';
+import type { GrpcPdClient, GrpcPdClientOptions } from '../../pd/rpc/index.ts';
+import type { MySqlServer } from '../../sql/index.ts';
+import type { ChangeFeed, ClusterView, LockedDirectory, Storage, StoreNode } from '../../tikv-lite/index.ts';
+import type { TlsStatus } from '../certificates/exposure.ts';
+import type { ClientOptions } from '../cluster-clients.ts';
+import type { NodeRecord } from '../data-directory/node-record.ts';
+import type { Membership } from '../node/membership.ts';
+import type { ClusterConnection } from '../roles/connect-cluster.ts';
+import type { RoleServer } from './role-server.ts';
+
+export interface Services {
+  /** From `assemble`, in a process with peers. */
+  network: { readonly links: ClientOptions; readonly tlsStatus: TlsStatus };
+  /** From `assemble`, in a process with a gRPC port. */
+  server: RoleServer;
+  /** From 'pd' or 'node-pd'. It replaces the addresses in `ProcessDescription.peers`. */
+  pdAccess: Pick<GrpcPdClientOptions, 'endpoints' | 'ownMember' | 'clusterId'>;
+  /** From 'node-pd', which has locked the store's directory. `record` is that of the last run. */
+  node: { readonly membership: Membership; readonly claimed: LockedDirectory; readonly record: NodeRecord | undefined };
+  /** From 'store'. */
+  store: { readonly node: StoreNode; readonly pd: GrpcPdClient };
+  /** From the first role that calls `connectCluster`. */
+  cluster: ClusterConnection;
+  /** From 'supervisor-link'. It passes the clients of the supervisor's port to the server. */
+  receiveConnections: (server: MySqlServer) => void;
+  /** From 'standalone-store'. `env` has the disk that holds the data, which may be in memory. */
+  standaloneStore: {
+    readonly env: Env;
+    readonly storage: Storage;
+    readonly cluster: ClusterView;
+    readonly feed: ChangeFeed;
+    readonly featureVersion: number;
+    readonly garbage: LocalGcHold;
+  };
+  /** From 'standalone-binlog', unless the binlog is off. */
+  standaloneBinlog: BinlogNode;
+}

@@ -1,0 +1,143 @@
+/**
+ * Lowers the number of local nodes. The stores of all former nodes run without gateways, while PD moves the regions off
+ * those that leave. A folder is erased only after PD has made its store a tombstone, which it does once the store has no
+ * replica.
+ *
+ * The directory is marked with `isDraining` first. A start that finds the mark comes here too, whatever number it wants,
+ * and first cancels the removals that are still under way. The process can therefore be killed at any step.
+ */
+
+import { ConfigError, defined, MINUTE_MS, pause, realEnv, type StoreId, withResource } from '../../base/index.ts';
+import { PdError, type StoreResponse } from '../../pd/index.ts';
+import type { GrpcPdClient } from '../../pd/rpc/index.ts';
+import { readStoreIdentity } from '../../tikv-lite/index.ts';
+import { lockDirectory } from '../cluster-options.ts';
+import { eraseLocalNode, writeTopology } from '../data-directory/layout.ts';
+import { nodeAddress } from '../node/settings.ts';
+import { describeLocalStore } from './describe.ts';
+import type { NodeGroup } from './node-group.ts';
+import type { NodeProcess } from './node-process.ts';
+import { withPd } from './pd-session.ts';
+import type { LocalNodePlan } from './plan.ts';
+import type { PlannedServer } from './preflight.ts';
+
+const POLL_MS = 250;
+/** The start gives up if PD moves nothing for this long. PD may first wait a minute for the heartbeat of every region. */
+const STALL_MS = 2 * MINUTE_MS;
+
+type Say = (message: string) => void;
+
+async function storeIdOf({ layout }: LocalNodePlan): Promise<StoreId | undefined> {
+  return (await readStoreIdentity(realEnv.disk, layout.directory))?.storeId;
+}
+
+/** Returns false if it is too late, because the store has been removed. */
+async function cancelRemoval(pd: GrpcPdClient, storeId: StoreId): Promise<boolean> {
+  try {
+    await pd.ask({ kind: 'keep-store', storeId });
+    return true;
+  } catch (error) {
+    if (!(error instanceof PdError)) throw error;
+    if (error.kind === 'store-tombstone') return false;
+    // The store was stopped before it could register.
+    if (error.kind === 'store-not-found') return true;
+    throw error;
+  }
+}
+
+/** Returns whether the node has a store, after erasing one that an earlier attempt has emptied. */
+async function settleEarlierAttempt(pd: GrpcPdClient, plan: LocalNodePlan): Promise<boolean> {
+  const storeId = await storeIdOf(plan);
+  if (storeId !== undefined && (await cancelRemoval(pd, storeId))) return true;
+  const { directory } = plan.layout;
+  const stranded = (await pd.getAllStores()).find(({ address }) => address === nodeAddress(plan.config));
+  if (storeId === undefined && stranded !== undefined)
+    throw new ConfigError(
+      `${directory}, which held store ${stranded.storeId}, is missing: put it back, or run \`shoal recover\``,
+    );
+  await eraseLocalNode(realEnv.disk, directory);
+  return false;
+}
+
+async function stallError(pd: GrpcPdClient, { storeId }: StoreResponse): Promise<ConfigError> {
+  const reasons = await pd.ask({ kind: 'why-store', storeId });
+  const text = reasons.map(({ about, text }) => `\n  ${about}: ${text}`).join('');
+  return new ConfigError(`PD does not move the regions off store ${storeId}:${text}`);
+}
+
+async function untilEmptied(
+  pd: GrpcPdClient,
+  storeIds: readonly StoreId[],
+  { stopping }: NodeGroup,
+  say: Say,
+): Promise<void> {
+  const { clock, timers } = realEnv;
+  let [reported, activeAtMs] = [-1, clock.monotonicMs()];
+  for (; ; await pause(timers, POLL_MS)) {
+    stopping.throwIfAborted();
+    const stores = await pd.ask({ kind: 'stores' });
+    const left = stores.filter(({ storeId, state }) => storeIds.includes(storeId) && state !== 'tombstone');
+    if (left[0] === undefined) return;
+    const regions = left.reduce((sum, { regionCount }) => sum + regionCount, 0);
+    if (regions !== reported || (await pd.ask({ kind: 'operators' })).length > 0) activeAtMs = clock.monotonicMs();
+    if (regions !== reported && regions > 0) say(`regions left to move: ${regions}`);
+    reported = regions;
+    if (clock.monotonicMs() - activeAtMs > STALL_MS) throw await stallError(pd, left[0]);
+  }
+}
+
+/** If PD refuses or stalls, the nodes stay, and the next start runs as many as the directory has. */
+async function removeStores(
+  pd: GrpcPdClient,
+  server: PlannedServer,
+  leaving: readonly LocalNodePlan[],
+  group: NodeGroup,
+  say: Say,
+): Promise<void> {
+  const { directory, topology: former } = server.layout;
+  const storeIds = await Promise.all(leaving.map(async (plan) => defined(await storeIdOf(plan), 'a store has an id')));
+  try {
+    for (const storeId of storeIds) await pd.ask({ kind: 'remove-store', storeId });
+    await untilEmptied(pd, storeIds, group, say);
+  } catch (error) {
+    if (!(error instanceof ConfigError || (error instanceof PdError && error.kind === 'invalid-value'))) throw error;
+    await writeTopology(realEnv.disk, directory, { ...former, keptNodes: former.nodes, isDraining: true });
+    throw new ConfigError(`the server keeps its ${former.nodes} local nodes, because ${error.message}`);
+  }
+}
+
+/** Resolves when the leaving stores are tombstones. Rejects with ConfigError, PdError or DiskError. */
+export async function drainNodes(server: PlannedServer, group: NodeGroup, say: Say): Promise<void> {
+  const { config, layout, topology, drainPlans } = server;
+  const { directory, topology: former } = layout;
+  const first = group.spawn(defined(drainPlans[0], 'a server has a node'), describeLocalStore);
+  // From here on, the first node holds the lock of the directory.
+  const endpoints = await first.open([]);
+  const keptNodes = Math.min(topology.nodes, former.nodes);
+  const stores = Math.min(topology.stores, keptNodes);
+  await writeTopology(realEnv.disk, directory, { ...former, stores, keptNodes, isDraining: true });
+  await withPd(config, endpoints, async (pd) => {
+    const others: NodeProcess[] = [];
+    for (const plan of drainPlans.slice(1))
+      if (await settleEarlierAttempt(pd, plan)) others.push(group.spawn(plan, describeLocalStore));
+    await Promise.all(others.map((node) => node.open(endpoints)));
+    await Promise.all([first, ...others].map((node) => node.proceed()));
+    const leaving = drainPlans.slice(keptNodes).filter((plan) => others.some((node) => node.plan === plan));
+    if (leaving.length > 0)
+      say(`moving the data of ${former.nodes} local nodes to ${keptNodes}; clients can connect after that`);
+    await removeStores(pd, server, leaving, group, say);
+  });
+}
+
+/** Erases the nodes that `drainNodes` has emptied, once they have exited, and records the new number. */
+export async function forgetDrainedNodes({ layout, topology, drainPlans }: PlannedServer): Promise<void> {
+  const { disk } = realEnv;
+  const { directory, topology: former } = layout;
+  const nodes = Math.min(topology.nodes, former.nodes);
+  const lock = await lockDirectory(disk, directory);
+  await withResource({ close: () => lock.release() }, async () => {
+    for (const plan of drainPlans.slice(nodes)) await eraseLocalNode(disk, plan.layout.directory);
+    const { sharesPort, isInCluster } = former;
+    await writeTopology(disk, directory, { nodes, stores: Math.min(topology.stores, nodes), sharesPort, isInCluster });
+  });
+}

@@ -1,0 +1,52 @@
+/** The role 'node-binlog': starts the `Membership` of a node, which runs a binlog node wherever there is a PD member. */
+
+import { retryUntilPdResponds } from '../../tikv-lite/index.ts';
+import type { Assembly, Role } from '../assembly/assembly.ts';
+import type { OpenedRole } from '../assembly/process.ts';
+import { finishBinlogMove } from '../data-directory/layout.ts';
+import { writeRecord } from '../data-directory/node-record.ts';
+import { unrecordedBinlogAddresses } from '../local-nodes/plan.ts';
+import type { MembershipOptions } from '../node/membership.ts';
+import { setBinlogGcBarrier } from './binlog-members.ts';
+import { connectCluster } from './connect-cluster.ts';
+
+function membershipOptions(
+  assembly: Assembly,
+): Pick<MembershipOptions, 'directory' | 'formerAddresses' | 'mayJoinPd' | 'saveRecord'> {
+  const { env, config } = assembly.process;
+  const { directories, peers } = assembly.description;
+  const { membership, record: former } = assembly.need('node');
+  const { pdMember } = membership;
+  const machine = peers.kind === 'nodes' ? peers.machine : undefined;
+  // In releases up to 0.15, `--stores` refuses a directory that has a record.
+  const mayRollBack = config.server['hold-upgrade'] && machine?.isInCluster === false && former === undefined;
+  const formerAddresses = former === undefined ? [] : [former.address];
+  if (machine !== undefined && former === undefined && pdMember !== undefined)
+    formerAddresses.push(...unrecordedBinlogAddresses(config, pdMember.self.address));
+  return {
+    directory: directories.binlog,
+    formerAddresses,
+    mayJoinPd: machine?.isFirst !== false,
+    saveRecord: async (record) => (mayRollBack ? undefined : writeRecord(env.disk, directories.data, record)),
+  };
+}
+
+async function openNodeBinlog(assembly: Assembly): Promise<OpenedRole> {
+  const { env, config } = assembly.process;
+  const { links, advertisedAddress: address } = assembly.need('server');
+  const { membership } = assembly.need('node');
+  const { node: store, pd } = assembly.need('store');
+  await finishBinlogMove(env.disk, assembly.description.directories);
+  // Garbage collection starts with the first connection to the stores.
+  if (membership.members.length === 1 && config.binlog.mode === 'on')
+    await retryUntilPdResponds(links, () => setBinlogGcBarrier(pd, address));
+  const cluster = await connectCluster(assembly);
+  assembly.opened.add(membership, (it) => it.stop());
+  await membership.start({ ...cluster, ...membershipOptions(assembly), storeId: store.storeId });
+  return {
+    greeting: `This is a node of cluster ${pd.clusterId}. Add nodes with --join ${address}`,
+    expelled: membership.removed,
+  };
+}
+
+export const nodeBinlogRole: Role = { open: openNodeBinlog };

@@ -1,0 +1,62 @@
+/** Tests that a directory of each layout, as `record-layouts.ts` has stored it, opens and can be recovered. */
+
+import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { Run, type Site } from '../node/node-sites.ts';
+import { assertIntact, IDS, openFixture } from './stored-layouts.ts';
+
+function recover(site: Site, ...flags: readonly string[]): Run {
+  const place = ['--data-dir', site.directory, '--sql-port', `${site.sqlPort}`];
+  const run = new Run(['recover', ...place, ...flags]);
+  site.runs.push(run);
+  return run;
+}
+
+function binlogFolders({ directory }: Site): readonly string[] {
+  return ['binlog', 'log/binlog'].filter((name) => existsSync(join(directory, name)));
+}
+
+test('a single server needs no recovery, and keeps its binlog outside log/ when it gets more cores', async (context) => {
+  const site = await openFixture(context, 'single-server');
+  await recover(site, '--yes').fails(/holds a single server/);
+  await site.server().ready();
+  await assertIntact(site);
+  await site.end('SIGTERM');
+  await site.server(['--cores', '2']).ready();
+  await assertIntact(site);
+  assert.deepEqual(binlogFolders(site), ['binlog']);
+});
+
+test('local nodes keep their binlog in log/, and continue after the loss of a folder', async (context) => {
+  const site = await openFixture(context, 'cores');
+  assert.match(await recover(site, '--yes').succeeds(), /nothing to recover/);
+  await site.server().ready();
+  await assertIntact(site);
+  assert.deepEqual(binlogFolders(site), ['log/binlog']);
+  await site.end('SIGTERM');
+
+  await rm(join(site.directory, 'store-2'), { recursive: true });
+  await site.server(['--cores', '1']).fails(/store-2, which held store \d+, is missing/);
+  await recover(site).fails(/To remove permanently: store.*nothing was changed/s);
+  await recover(site, '--yes').succeeds();
+  await site.server(['--cores', '2']).ready();
+  await site.column('INSERT INTO d.t VALUES (300)');
+  assert.deepEqual(await site.column('SELECT id FROM d.t'), [IDS[0], 300]);
+});
+
+for (const [name, binlog] of [
+  ['node', 'binlog'],
+  ['machine', 'log/binlog'],
+] as const)
+  test(`the last ${name} of a cluster is recovered with all its data`, async (context) => {
+    const site = await openFixture(context, name);
+    await recover(site, '--addr', site.address, '--yes').succeeds();
+    await site.node().ready();
+    await site.column('INSERT INTO d.t VALUES (300)');
+    assert.deepEqual(await site.column('SELECT id FROM d.t'), [...IDS, 300]);
+    assert.deepEqual(await site.column('SHOW BINARY LOGS'), ['binlog.000001', 'binlog.010001']);
+    assert.deepEqual(binlogFolders(site), [binlog]);
+  });
