@@ -88,7 +88,7 @@ export async function openSql(given: SqlOptions): Promise<SqlLayer> {
   await deployment.recoverIds();
   catalog.cluster = regions;
   const placement = new PlacementSync(env, catalog, regions);
-  const statistics = await StatisticsManager.open({ env, catalog, isShared: catalog.isShared });
+  const statistics = await StatisticsManager.open({ env, catalog });
   const { helpers } = options;
   const tableRows = (tableId: number): number => catalog.statistics.rows(tableId) ?? 0;
   const offload = helpers && new QueryOffloader(env, helpers, tableRows);

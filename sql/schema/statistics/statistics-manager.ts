@@ -67,8 +67,6 @@ export const AUTO_ANALYZE_SAMPLE_ROWS = 10_000;
 export interface StatisticsManagerOptions {
   readonly env: Env;
   readonly catalog: Catalog;
-  /** True if other gateways also update the counts. */
-  readonly isShared: boolean;
 }
 
 type LastAnalyzeResult = Pick<TableRowCount, 'collected' | 'summary'>;
@@ -120,7 +118,7 @@ export class StatisticsManager {
     this.#options = options;
     this.#cache = newStatisticsCache(memoryShares(options.env.host).statisticsBytes);
     this.#bulkLoads = new BulkLoadDetector(options.env, options.catalog);
-    this.#poller = options.isShared ? new RowCountPoller() : undefined;
+    this.#poller = options.catalog.isShared ? new RowCountPoller() : undefined;
   }
 
   /** Reads the row counts. Tables without one are counted soon after `start`. */
@@ -180,8 +178,8 @@ export class StatisticsManager {
 
   /** Reloads the counts, for tables that were not written through this server. */
   async reload(): Promise<void> {
-    const { catalog, isShared } = this.#options;
-    const { statistics } = catalog;
+    const { catalog } = this.#options;
+    const { statistics, isShared } = catalog;
     await this.#readRowCounts();
     statistics.knowsAll = !isShared;
     for (const table of storedTables(catalog)) {
@@ -197,7 +195,7 @@ export class StatisticsManager {
 
   #scheduleFirstRefresh(): void {
     if (this.#analyzeCandidates.size > 0) this.#scheduleRefresh(FIRST_REFRESH_DELAY_MS);
-    else if (this.#options.isShared || this.#missingTables.size > 0) this.#scheduleRefresh(REFRESH_INTERVAL_MS);
+    else if (this.#options.catalog.isShared || this.#missingTables.size > 0) this.#scheduleRefresh(REFRESH_INTERVAL_MS);
   }
 
   /* ------------------------------------------------------------------ estimates */
@@ -436,7 +434,7 @@ export class StatisticsManager {
   }
 
   async #refreshOnce(): Promise<void> {
-    const { isShared } = this.#options;
+    const { isShared } = this.#options.catalog;
     await this.#pollRowCounts();
     const hadChanges = await this.#writeRowCounts(true);
     await this.#forgetDroppedTables();
@@ -477,7 +475,8 @@ export class StatisticsManager {
 
   /** Stores the changed counts and returns true if there were any. `isOpen` means that more changes may follow. */
   async #writeRowCounts(isOpen: boolean): Promise<boolean> {
-    const { catalog, isShared } = this.#options;
+    const { catalog } = this.#options;
+    const { isShared } = catalog;
     const changes = new Map(catalog.statistics.takeChanges());
     const same = { rows: 0, changed: 0 };
     if (!isOpen) for (const [id, { open }] of this.#rowCounts) if (open === true) this.#unstoredTables.add(id);
@@ -583,8 +582,8 @@ export class StatisticsManager {
 
   /** Claims the collection, so that only one gateway runs it. */
   async #acquireAnalyzeLease(table: TableInfo, nowSeconds: number): Promise<boolean> {
-    const { catalog, isShared } = this.#options;
-    if (!isShared) return true;
+    const { catalog } = this.#options;
+    if (!catalog.isShared) return true;
     return inTransaction(catalog.storage, async (transaction) => {
       const value = await transaction.get(tableRowCountKey(table.id));
       const count: TableRowCount =
