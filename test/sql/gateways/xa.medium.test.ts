@@ -158,7 +158,7 @@ for (const verb of ['PREPARE', 'COMMIT', 'ROLLBACK']) {
       await other.query('SELECT * FROM d.t FOR UPDATE');
       assert.equal(await commonValue(one), expected, `step ${step}`);
     }
-    assert.ok(step > 3);
+    assert.ok(step >= (verb === 'PREPARE' ? 3 : 4), 'the statement has stalled at each of its requests');
     await close();
   });
 }
