@@ -1,7 +1,8 @@
 /** The earlier versions that the upgrade suite starts from, and how to build them from the repository's history. */
 
 import { execFileSync } from 'node:child_process';
-import { copyFile, mkdir, readFile, symlink, writeFile } from 'node:fs/promises';
+import { copyFile, mkdir, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 export interface EarlierVersion {
@@ -9,7 +10,7 @@ export interface EarlierVersion {
   readonly commit: string;
   /** Whether it has the commands `shoal binlog` and `shoal columnar`. */
   readonly hasAllRoles: boolean;
-  /** Its feature version, if an upgrade from it can be held there and rolled back. */
+  /** Its feature version, if it may run beside the current version. An upgrade from it can then be held and rolled back. */
   readonly heldVersion: number | undefined;
   /** Whether its bundler needs the output of the TypeScript compiler. */
   readonly needsCompiler: boolean;
@@ -18,6 +19,7 @@ export interface EarlierVersion {
 /** The latest release comes first. */
 export const EARLIER_VERSIONS: readonly EarlierVersion[] = [
   { commit: '9bf300b7f', hasAllRoles: true, heldVersion: 29, needsCompiler: false },
+  { commit: 'ddd71cc8', hasAllRoles: true, heldVersion: 28, needsCompiler: false },
   { commit: '83506da0', hasAllRoles: true, heldVersion: 27, needsCompiler: false },
   { commit: '2cc29ba0', hasAllRoles: true, heldVersion: 26, needsCompiler: false },
   { commit: '47a59200', hasAllRoles: true, heldVersion: 25, needsCompiler: false },
@@ -69,4 +71,31 @@ export async function buildVersion({ commit, needsCompiler }: EarlierVersion, di
   await writeFile(join(directory, 'bundle-only.mjs'), BUNDLE);
   run(directory, process.execPath, 'bundle-only.mjs');
   await copyFile(join(root, 'dist', 'cli', 'shoal.cjs'), join(directory, 'dist', 'cli', 'shoal.cjs'));
+}
+
+/** Returns the latest release if `commit` is undefined. */
+export function findVersion(commit: string | undefined): EarlierVersion {
+  const version = EARLIER_VERSIONS.find((one) => commit === undefined || one.commit === commit);
+  if (version !== undefined) return version;
+  throw new Error(`the earlier versions are ${EARLIER_VERSIONS.map((one) => one.commit).join(', ')}`);
+}
+
+/** Calls `use` with `checkout`, or else with a temporary directory in which the version is built. */
+export async function withBuiltVersion(
+  version: EarlierVersion,
+  checkout: string | undefined,
+  use: (checkout: string) => Promise<void>,
+): Promise<void> {
+  if (checkout !== undefined) return use(checkout);
+  const directory = await mkdtemp(join(tmpdir(), 'shoal-earlier-'));
+  try {
+    await buildVersion(version, directory).catch((cause: unknown) => {
+      throw new Error(`${version.commit} cannot be built without the repository's history: ${String(cause)}`, {
+        cause,
+      });
+    });
+    await use(directory);
+  } finally {
+    await rm(directory, { recursive: true, force: true });
+  }
 }

@@ -3,8 +3,10 @@
  *
  * Tests a rolling upgrade from an earlier version, by default the latest release, one process at a time. After each step,
  * gateways of both versions run DDL and DML on the same tables and must agree on the result. Meanwhile clients transfer
- * money on every gateway; they must lose none and see only retryable errors. An upgrade from 0.8.0 or later is held and
+ * money on every gateway; they must lose none and see only retryable errors. The upgrade is held and
  * rolled back once before it is finished. After that, the earlier version must refuse to run if its feature version is lower.
+ *
+ * Beside a version before 0.8.0, today's processes must refuse to start. Such a cluster is upgraded while it is stopped.
  *
  * From the first version with nodes on, the chaos workload runs too (`chaos-load.ts`), and all binlog nodes must end with
  * identical files.
@@ -14,8 +16,7 @@
  */
 
 import assert from 'node:assert/strict';
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { hasFeature, NEWEST_FEATURE_VERSION } from '../../base/index.ts';
@@ -24,7 +25,7 @@ import { untilReplicated } from '../support/cluster-view.ts';
 import { requireBinlogCheckPasses, requireIdenticalBinlogs } from '../support/identical-binlogs.ts';
 import { createAccounts, isBalanced, TransferClients } from '../support/transfer-clients.ts';
 import { ChaosLoad } from './chaos-load.ts';
-import { buildVersion, EARLIER_VERSIONS, type EarlierVersion } from './earlier-versions.ts';
+import { type EarlierVersion, findVersion, withBuiltVersion } from './earlier-versions.ts';
 import { eventually, Followers, query } from './followers.ts';
 import { checkFeature, GATED_FEATURES, supportedFeatures } from './gated-features.ts';
 import { workTogether } from './work-together.ts';
@@ -93,20 +94,19 @@ class Upgrade {
     const { commit, hasAllRoles, heldVersion } = this.#version;
     await createAccounts(this.#url);
     if (hasAllRoles) await this.#followers.create(this.#url);
+    if (heldVersion === undefined) return this.#upgradeWhileStopped();
     await this.#load?.create();
     const clients = new TransferClients({ urls: this.#urls, clients: 4, perConnection: 20, thinkMs: 200 });
     this.#clients = clients;
     await this.#checkWork(`${commit} alone`);
     const formats = await this.#formats();
-    hold(heldVersion !== undefined);
+    hold(true);
     await this.#upgradeStepByStep();
-    if (heldVersion !== undefined) {
-      await this.#rollBack(heldVersion, formats);
-      hold(false);
-      // The last restart activates the new features.
-      for (const member of this.#members)
-        await this.#restart(member, { isNew: true, isLoaded: member === this.#members.at(-1) });
-    }
+    await this.#rollBack(heldVersion, formats);
+    hold(false);
+    // The last restart activates the new features.
+    for (const member of this.#members)
+      await this.#restart(member, { isNew: true, isLoaded: member === this.#members.at(-1) });
     await this.#checkFinished(formats);
     await clients.stop();
     await check(`${clients.transfers} transfers met no error`, async () => {
@@ -118,6 +118,25 @@ class Upgrade {
     });
     if (this.#load !== undefined) await this.#checkLoad(this.#load);
     if (heldVersion !== NEWEST_FEATURE_VERSION) await this.#checkRefusals();
+  }
+
+  async #upgradeWhileStopped(): Promise<void> {
+    const { commit } = this.#version;
+    await this.#checkWork(`${commit} alone`);
+    const formats = await this.#formats();
+    for (const member of [this.#cluster.stores[0]!, this.#cluster.gateways[1]!]) {
+      await check(`today's ${member.name} refuses to start beside ${commit}`, () =>
+        assert.rejects(this.#restart(member, { isNew: true }), /ended before it was ready/),
+      );
+      await this.#restart(member, { isNew: false });
+    }
+    await this.#checkWork(`${commit} after the refusals`);
+    await Promise.all(this.#members.map((member) => member.end('SIGKILL')));
+    for (const member of this.#members) this.#replaced.add(member.name);
+    for (const member of this.#members) await member.start();
+    await this.#checkFinished(formats);
+    await check('no money was lost', async () => assert.ok(await isBalanced(this.#url)));
+    await this.#checkRefusals();
   }
 
   async #checkLoad(load: ChaosLoad): Promise<void> {
@@ -137,9 +156,11 @@ class Upgrade {
       else this.#replaced.delete(member.name);
       await member.start();
     };
-    // Gateways of 4a3c884 end without waiting for transactions.
+    // A gateway closes the connections of its clients when it ends.
     const spareClients = async (): Promise<void> =>
-      this.#cluster.gateways.includes(member) ? this.#clients?.avoiding(member.url, restart) : restart();
+      this.#clients !== undefined && this.#cluster.gateways.includes(member)
+        ? this.#clients.avoiding(member.url, restart)
+        : restart();
     const load = isLoaded ? this.#load : undefined;
     if (load === undefined) return spareClients();
     const what = `the chaos workload runs while ${member.name} changes to ${isNew ? 'today' : this.#version.commit}`;
@@ -262,21 +283,9 @@ async function upgradeFrom(version: EarlierVersion, checkout: string): Promise<v
   }
 }
 
-async function main(): Promise<void> {
-  const version = EARLIER_VERSIONS.find(({ commit }) => flags.from === undefined || commit === flags.from);
-  if (version === undefined) throw new Error(`--from takes ${EARLIER_VERSIONS.map(({ commit }) => commit).join(', ')}`);
-  if (flags.checkout !== undefined) return upgradeFrom(version, flags.checkout);
-  const directory = await mkdtemp(join(tmpdir(), 'shoal-earlier-'));
-  try {
-    await buildVersion(version, directory).catch((cause: unknown) => {
-      throw new Error(`${version.commit} cannot be built without the repository's history: ${String(cause)}`, {
-        cause,
-      });
-    });
-    await upgradeFrom(version, directory);
-  } finally {
-    await rm(directory, { recursive: true, force: true });
-  }
+function main(): Promise<void> {
+  const version = findVersion(flags.from);
+  return withBuiltVersion(version, flags.checkout, (checkout) => upgradeFrom(version, checkout));
 }
 
 await check('the suite ran to its end', main);

@@ -12,13 +12,12 @@ import { unpackDirectory } from '../support/packed-directory.ts';
 import { startServer } from '../support/server-process.ts';
 import { connect, contentsAfter, FIXTURES, show } from './stored-contents.ts';
 
-test('the current version reads, changes and keeps the data that earlier versions stored', async () => {
-  const expected = await contentsAfter(['contents.sql']);
-  const versions = (await readdir(FIXTURES, { withFileTypes: true })).filter(
-    (entry) => entry.isDirectory() && /^[0-9a-f]+$/.test(entry.name),
-  );
-  assert.ok(versions.length > 0);
-  for (const { name } of versions) {
+const versions = (await readdir(FIXTURES)).filter((name) => /^[0-9a-f]+$/.test(name));
+assert.ok(versions.length > 0);
+const expected = await contentsAfter(['contents.sql']);
+
+for (const name of versions) {
+  test(`the current version reads, changes and keeps the data of a single server of ${name}`, async () => {
     const dataDirectory = await unpackDirectory(join(FIXTURES, name));
     let server = await startServer({ dataDirectory });
     let connection = await connect(server);
@@ -37,5 +36,5 @@ test('the current version reads, changes and keeps the data that earlier version
     await connection.end();
     await server.stop();
     await rm(dataDirectory, { recursive: true, force: true });
-  }
-});
+  });
+}
