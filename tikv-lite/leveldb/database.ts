@@ -1,15 +1,19 @@
-/** Opens LevelDB, and translates its errors. */
+/** The `Database` on classic-level, and the translation of its errors. */
 
 import type { ClassicLevel } from 'classic-level';
 import { DiskError, loadInstalled } from '../../base/index.ts';
+import type { Database, DatabaseBatch, DatabaseOptions } from './level-io.ts';
 
-export type Database = ClassicLevel<Buffer, Buffer>;
+type NativeDatabase = ClassicLevel<Buffer, Buffer>;
 
-export interface DatabaseOptions {
-  readonly directory: string;
-  readonly isNew: boolean;
-  readonly writeBufferBytes: number;
-}
+/**
+ * `put` and `del` spend a third of their time on options and encodings before they call `_put` and `_del`. These do not
+ * increment `length`, and a batch of length 0 is not written.
+ */
+type ChainedBatch = ReturnType<NativeDatabase['batch']> & {
+  _put(key: Buffer, value: Buffer): void;
+  _del(key: Buffer): void;
+};
 
 /** LevelDB lets a table overlap ten times this size in the next level, all of which its compaction rewrites. */
 const MAX_FILE_BYTES = 4 << 20;
@@ -47,10 +51,35 @@ async function importClassicLevel(): Promise<typeof import('classic-level')> {
   }
 }
 
-/** Rejects with DiskError. Opening moves the contents of the write-ahead log into SSTables, and starts a new MANIFEST. */
+/** A chained batch costs a third less than an array of operations, which abstract-level clones one by one. */
+class NativeBatch implements DatabaseBatch {
+  readonly #batch: ChainedBatch;
+  #isEmpty = true;
+
+  constructor(database: NativeDatabase) {
+    this.#batch = database.batch() as unknown as ChainedBatch;
+  }
+
+  put(key: Buffer, value: Buffer): void {
+    if (this.#isEmpty) this.#batch.put(key, value);
+    else this.#batch._put(key, value);
+    this.#isEmpty = false;
+  }
+
+  delete(key: Buffer): void {
+    if (this.#isEmpty) this.#batch.del(key);
+    else this.#batch._del(key);
+    this.#isEmpty = false;
+  }
+
+  write(options: { readonly sync: boolean }): Promise<void> {
+    return this.#batch.write(options);
+  }
+}
+
 export async function openDatabase({ directory, isNew, writeBufferBytes }: DatabaseOptions): Promise<Database> {
   const { ClassicLevel } = await importClassicLevel();
-  const database: Database = new ClassicLevel(directory, { keyEncoding: 'buffer', valueEncoding: 'buffer' });
+  const database: NativeDatabase = new ClassicLevel(directory, { keyEncoding: 'buffer', valueEncoding: 'buffer' });
   try {
     await database.open({
       createIfMissing: isNew,
@@ -62,5 +91,9 @@ export async function openDatabase({ directory, isNew, writeBufferBytes }: Datab
   } catch (error) {
     throw toDiskError(error, directory);
   }
-  return database;
+  return {
+    newBatch: () => new NativeBatch(database),
+    compactRange: (start, end) => database.compactRange(start, end),
+    close: () => database.close(),
+  };
 }

@@ -1,23 +1,11 @@
-/**
- * Passes a queued batch to LevelDB. A chained batch costs a third less than an array of operations, which
- * abstract-level clones one by one.
- */
+/** Passes a queued batch to LevelDB, in slices between which the event loop runs. */
 
-import type { ClassicLevel } from 'classic-level';
 import { bufferOver, partOf, type Timers, yieldNow } from '../../base/index.ts';
 import { ENTRY_OFFSETS, type PackedEntries } from '../kv/entries.ts';
 import { copyAsWords } from '../kv/word-copy.ts';
 import type { DeletionTracker } from './deleted-ranges.ts';
+import type { Database, DatabaseBatch } from './level-io.ts';
 import type { QueuedBatch } from './write-queue.ts';
-
-/**
- * `put` and `del` spend a third of their time on options and encodings before they call `_put` and `_del`. These do not
- * increment `length`, and a batch of length 0 is not written.
- */
-type ChainedBatch = ReturnType<ClassicLevel<Buffer, Uint8Array>['batch']> & {
-  _put(key: Buffer, value: Uint8Array): void;
-  _del(key: Buffer): void;
-};
 
 /** The amount added between two yields, about two milliseconds of work. Each operation also counts a fixed overhead. */
 const BYTES_PER_YIELD = 256 << 10;
@@ -37,12 +25,11 @@ function scratchViewsAt(start: number): readonly Buffer[] {
 }
 
 export class LevelBatch {
-  readonly #batch: ChainedBatch;
+  readonly #batch: DatabaseBatch;
   readonly #deletions: DeletionTracker;
-  #isEmpty = true;
 
-  constructor(database: ClassicLevel<Buffer, Buffer>, deletions: DeletionTracker) {
-    this.#batch = database.batch() as unknown as ChainedBatch;
+  constructor(database: Database, deletions: DeletionTracker) {
+    this.#batch = database.newBatch();
     this.#deletions = deletions;
   }
 
@@ -63,25 +50,14 @@ export class LevelBatch {
       const at = ENTRY_OFFSETS * entry;
       const key = bufferViewOf(chunk, places[at]!, places[at + 1]!, scratchKeys, 0);
       if (places[at + 2]! >= 0)
-        this.#put(key, bufferViewOf(chunk, places[at + 2]!, places[at + 3]!, scratchValues, SCRATCH_BYTES / 4));
+        this.#batch.put(key, bufferViewOf(chunk, places[at + 2]!, places[at + 3]!, scratchValues, SCRATCH_BYTES / 4));
       else {
-        this.#delete(key);
+        this.#batch.delete(key);
         this.#deletions.note(memtable.keyOf(entry));
       }
-      this.#isEmpty = false;
       bytes += BYTES_PER_OPERATION + places[at + 3]! - places[at]!;
     }
     return entry;
-  }
-
-  #put(key: Buffer, value: Buffer): void {
-    if (this.#isEmpty) this.#batch.put(key, value);
-    else this.#batch._put(key, value);
-  }
-
-  #delete(key: Buffer): void {
-    if (this.#isEmpty) this.#batch.del(key);
-    else this.#batch._del(key);
   }
 }
 

@@ -10,7 +10,6 @@
  */
 
 import {
-  type Disk,
   DiskError,
   isPromise,
   type Key,
@@ -29,11 +28,12 @@ import type { PackedPage } from '../kv/packed-pairs.ts';
 import { lastKeyOf, type SortedBatch } from '../kv/sorted-batch.ts';
 import { compactionDebt, writeRateAt } from './compaction-debt.ts';
 import { planCompactions } from './compaction-plan.ts';
-import { type Database, isCorruption, openDatabase, toDiskError } from './database.ts';
+import { isCorruption, openDatabase, toDiskError } from './database.ts';
 import { DeferredUnlink } from './deferred-unlink.ts';
 import { DeletionTracker } from './deleted-ranges.ts';
 import type { RangeProbe } from './deletion-sample.ts';
 import { LevelBatch } from './level-batch.ts';
+import type { Database } from './level-io.ts';
 import { LevelReader, type LevelReaderOptions } from './level-reader.ts';
 import { MemtableFlusher } from './memtable-flusher.ts';
 import { type StoredFiles, truncateFile, verifyStoredFiles } from './recovery/stored-files.ts';
@@ -42,7 +42,6 @@ import { TransientOverflow } from './transient-overflow.ts';
 import { type QueuedBatch, WriteQueue } from './write-queue.ts';
 
 export interface LevelEngineOptions extends LevelReaderOptions {
-  readonly disk: LevelReaderOptions['disk'] & Pick<Disk, 'makeDirectory'>;
   /** The size at which a memtable is flushed. The engine and LevelDB each keep up to two. Default 32 MB. */
   readonly writeBufferBytes?: number | undefined;
   /** Sorted batches of keys with this prefix are short-lived (`transient-memtable.ts`). Only `flush` makes them durable. */
@@ -152,9 +151,9 @@ export class LevelEngine extends LevelReader implements KvEngine {
   }
 
   async #openDatabase(isNew: boolean): Promise<void> {
-    const { directory } = this.#options;
+    const { directory, openDatabase: open = openDatabase } = this.#options;
     // The engine decides when to flush, so LevelDB's own limit is rarely reached.
-    this.#database = await openDatabase({ directory, isNew, writeBufferBytes: 3 * this.#writeBufferBytes });
+    this.#database = await open({ directory, isNew, writeBufferBytes: 3 * this.#writeBufferBytes });
     if (this.#state !== 'reopening') return;
     this.#failure = undefined;
     this.#state = 'open';

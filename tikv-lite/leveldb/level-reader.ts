@@ -18,21 +18,20 @@ import {
 import { clearBufferPool } from '../kv/buffer-pool.ts';
 import type { EngineMemory, EngineStatistics, KvSnapshot, LevelSize } from '../kv/kv-engine.ts';
 import type { PackedPage } from '../kv/packed-pairs.ts';
-import { DamageMarker, damagedFileError, type MarkerDisk, requireNoDamage } from './checksums/damage-marker.ts';
+import { DamageMarker, damagedFileError, requireNoDamage } from './checksums/damage-marker.ts';
 import { Scrub } from './checksums/scrub.ts';
+import type { LevelIo } from './level-io.ts';
 import { Memtable } from './memtable.ts';
 import { LiveTables } from './read/live-tables.ts';
-import type { TableDisk } from './read/table-files.ts';
 import type { Version } from './read/version.ts';
 import { LsmReadView, type ViewContext } from './read/view.ts';
 import { ReadLatency } from './read-latency.ts';
 import { DamagedTableError } from './sstable/damage.ts';
 import type { TransientMemtable } from './transient-memtable.ts';
 
-export interface LevelReaderOptions {
+export interface LevelReaderOptions extends LevelIo {
   readonly directory: string;
   readonly timers: Timers;
-  readonly disk: TableDisk & MarkerDisk;
   /** Without it, descriptors are unlimited and the thread pool has its default size. */
   readonly host?: IoLimits;
   /** Without a clock, slow reads are not detected. */

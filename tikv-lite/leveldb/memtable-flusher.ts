@@ -9,7 +9,7 @@
  */
 
 import { type Disk, DiskError, suppressUnhandled, type Timers, withTimeout } from '../../base/index.ts';
-import type { Database } from './database.ts';
+import type { Database } from './level-io.ts';
 
 export interface MemtableFlusherOptions {
   readonly directory: string;
@@ -92,7 +92,9 @@ export class MemtableFlusher {
     const { disk, directory } = this.#options;
     await disk.replaceFile(`${directory}/PROBE`, BELOW_ALL_KEYS);
     await disk.remove(`${directory}/PROBE`);
-    await database.del(BELOW_ALL_KEYS);
+    const batch = database.newBatch();
+    batch.delete(BELOW_ALL_KEYS);
+    await batch.write({ sync: false });
   }
 
   async #walNumbers(): Promise<readonly number[]> {

@@ -5,7 +5,7 @@
  * stay on its inputs until those have been verified in full, and only then move to its outputs.
  */
 
-import { type Disk, DiskError, reportIfBug, type TimerHandle, type Timers } from '../../../base/index.ts';
+import { assert, type Disk, DiskError, reportIfBug, type TimerHandle, type Timers } from '../../../base/index.ts';
 import type { LevelSize } from '../../kv/kv-engine.ts';
 import { levelSizes } from '../compaction-debt.ts';
 import {
@@ -153,6 +153,8 @@ export class LiveTables {
       if (newer === manifest) throw new DamagedTableError('the file is missing', missing.name);
       manifest = newer;
     }
+    const flushedWal = this.#installedManifest?.walNumber ?? 0;
+    assert(manifest.walNumber >= flushedWal, 'a new MANIFEST has the flushes of the one before it');
     this.levelSizes = levelSizes(manifest.tables);
     const levels = levelsOf(manifest.tables).map((level) => level.map(({ name }) => this.#openSstables.get(name)!));
     const listed = new Set(levels.flat());

@@ -6,6 +6,7 @@
  */
 
 import {
+  assert,
   compareStrings,
   type Disk,
   DiskError,
@@ -53,6 +54,9 @@ const VERSION_EDIT_TAGS = {
   previousWalNumber: 9,
 } as const;
 
+const COMPARATOR = 'leveldb.BytewiseComparator';
+const LEVELS = 7;
+
 /** Returns the name of the MANIFEST that the file CURRENT names, if any. */
 export function manifestNameIn(current: Uint8Array): string | undefined {
   return /^(MANIFEST-\d+)\n$/.exec(Buffer.from(current).toString('latin1'))?.[1];
@@ -68,8 +72,11 @@ export function parseManifest(bytes: Uint8Array, known?: Manifest, offset = 0): 
   const tables = new Map(known?.tables.map((table) => [table.number, table]));
   let walNumber = known?.walNumber;
   const written = { flushedBytes: 0, compactedBytes: 0, ...known?.written };
-  for (const edit of edits)
-    walNumber = applyEdit(new Cursor(edit.bytes, 0, edit.bytes.length), tables, written) ?? walNumber;
+  for (const edit of edits) {
+    const edited = applyEdit(new Cursor(edit.bytes, 0, edit.bytes.length), tables, written) ?? walNumber;
+    assert((edited ?? 0) >= (walNumber ?? 0), 'the WAL number of a MANIFEST never decreases');
+    walNumber = edited;
+  }
   const intactBytes = offset + edits.at(-1)!.end;
   return walNumber === undefined ? undefined : { tables: [...tables.values()], walNumber, intactBytes, written };
 }
@@ -79,8 +86,10 @@ export function levelsOf(tables: readonly ManifestTable[]): readonly (readonly M
   const levels: ManifestTable[][] = [];
   for (const table of tables.toSorted(compareTables)) {
     const last = levels.at(-1);
-    if (table.level > 0 && last?.[0]?.level === table.level) last.push(table);
-    else levels.push([table]);
+    if (table.level > 0 && last?.[0]?.level === table.level) {
+      assert(last.at(-1)!.largestKey <= table.smallestKey, () => `${table.name} overlaps no other table of its level`);
+      last.push(table);
+    } else levels.push([table]);
   }
   return levels;
 }
@@ -132,18 +141,25 @@ function applyEdit(edit: Cursor, tables: Map<number, ManifestTable>, written: Wr
     // Every field begins with a number: its value, its length or a level.
     const first = edit.varint();
     if (tag === VERSION_EDIT_TAGS.walNumber) walNumber = first;
-    else if (tag === VERSION_EDIT_TAGS.comparator) edit.skip(first);
+    else if (tag === VERSION_EDIT_TAGS.comparator)
+      assert(keyFromBytes(edit.take(first)) === COMPARATOR, 'LevelDB orders keys by their bytes');
+    else if (tag === VERSION_EDIT_TAGS.previousWalNumber) assert(first === 0, 'a MANIFEST names only one WAL');
     else if (tag === VERSION_EDIT_TAGS.compactPointer) edit.skip(edit.varint());
     else if (tag === VERSION_EDIT_TAGS.deletedTable) {
       const number = edit.varint();
+      assert(tables.get(number)?.level === first, () => `an edit deletes table ${number} from the level that has it`);
       tables.delete(number);
       deleted.add(number);
     } else if (tag === VERSION_EDIT_TAGS.newTable) {
       const table = readNewFileEntry(edit, first);
+      assert(!tables.has(table.number), () => `a MANIFEST lists ${table.name} once`);
       tables.set(table.number, table);
       // The first edit, which has no WAL number, lists existing tables. A table that only changes its level keeps its number.
       if (walNumber !== undefined && !deleted.has(table.number))
         written[deleted.size === 0 ? 'flushedBytes' : 'compactedBytes'] += table.sizeBytes;
+    } else {
+      const isNumber = tag === VERSION_EDIT_TAGS.nextFileNumber || tag === VERSION_EDIT_TAGS.lastSequence;
+      assert(isNumber, () => `the tag ${tag} of a version edit is known`);
     }
   }
   return walNumber;
@@ -152,6 +168,8 @@ function applyEdit(edit: Cursor, tables: Map<number, ManifestTable>, written: Wr
 function readNewFileEntry(edit: Cursor, level: number): ManifestTable {
   const [number, sizeBytes] = [edit.varint(), edit.varint()];
   const [smallest, largest] = [edit.take(edit.varint()), edit.take(edit.varint())];
+  assert(level < LEVELS, () => `table ${number} is in one of LevelDB's levels`);
+  assert(Math.min(smallest.length, largest.length) >= KEY_SUFFIX_BYTES, 'the bounds of a table are internal keys');
   return {
     number,
     name: `${String(number).padStart(6, '0')}.ldb`,

@@ -5,7 +5,7 @@
  * https://github.com/google/leveldb/blob/main/doc/table_format.md
  */
 
-import { partOf } from '../../../base/index.ts';
+import { assert, partOf } from '../../../base/index.ts';
 import { crc32c, storedCrc32c } from '../../kv/crc32c.ts';
 import { DamagedTableError } from './damage.ts';
 import { uncompress, uncompressedLength } from './snappy.ts';
@@ -16,6 +16,7 @@ export const TRAILER_BYTES = 5;
 /** Each key ends with its sequence number and a byte that tells a put from a deletion. */
 export const KEY_SUFFIX_BYTES = 8;
 const MAGIC = Buffer.from('57fb808b247547db', 'hex');
+const UNCOMPRESSED = 0;
 const SNAPPY = 1;
 const MAX_VARINT_SCALE = 2 ** 63;
 
@@ -56,7 +57,9 @@ export function verifiedBlockContents(
 ): Uint8Array {
   verifyBlock(bytes, offset, block);
   const stored = partOf(bytes, block.start - offset, block.end - offset);
-  if (bytes[block.end - offset] !== SNAPPY) return stored;
+  const compression = bytes[block.end - offset];
+  if (compression === UNCOMPRESSED) return stored;
+  assert(compression === SNAPPY, 'LevelDB compresses blocks only with Snappy');
   const length = uncompressedLength(stored);
   return partOf(uncompress(stored, allocate?.(length)), 0, length);
 }

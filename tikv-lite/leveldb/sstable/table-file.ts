@@ -1,6 +1,6 @@
 /** Reads the metadata of an SSTable from its file, and verifies a whole file. All functions throw DamagedTableError on damage. */
 
-import type { DiskFile } from '../../../base/index.ts';
+import { assert, type DiskFile } from '../../../base/index.ts';
 import { acquireBuffer, releaseBuffer } from '../../kv/buffer-pool.ts';
 import { confirmingDamage, describeCorruption } from './damage.ts';
 import {
@@ -18,6 +18,7 @@ export type TableFile = Pick<DiskFile, 'read'>;
 
 /** The most that is read and verified in one event-loop iteration, unless a block is larger. */
 const READ_CHUNK_BYTES = 512 << 10;
+const BLOOM_FILTER_NAME = 'filter.leveldb.BuiltinBloomFilter2';
 
 export async function readBlock(file: TableFile, block: Block): Promise<Uint8Array> {
   return verifiedBlockContents(await file.read(block.start, block.end + TRAILER_BYTES - block.start), block);
@@ -32,7 +33,10 @@ export async function readMetadata(
     await file.read(Math.max(0, sizeBytes - FOOTER_BYTES), FOOTER_BYTES),
     sizeBytes,
   );
-  const [filter] = blocksIn(await readBlock(file, metaIndex));
+  const metaBlocks = await readBlock(file, metaIndex);
+  const [filter, ...others] = blocksIn(metaBlocks);
+  const isBloomFilter = others.length === 0 && Buffer.from(metaBlocks).includes(BLOOM_FILTER_NAME);
+  assert(filter === undefined || isBloomFilter, "the only meta block of an SSTable is LevelDB's Bloom filter");
   return { index: await readBlock(file, index), filter };
 }
 

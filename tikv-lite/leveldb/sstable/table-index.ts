@@ -1,6 +1,6 @@
 /** The index block of an SSTable, which maps keys to data blocks. */
 
-import { viewOf } from '../../../base/index.ts';
+import { assert, viewOf } from '../../../base/index.ts';
 import { compareWith, type KeySlice } from '../../kv/entries.ts';
 import { DamagedTableError } from './damage.ts';
 import { type Block, Cursor, entriesEnd, KEY_SUFFIX_BYTES, TRAILER_BYTES } from './sstable.ts';
@@ -27,11 +27,14 @@ export class TableIndex {
       const keyLength = cursor.varint();
       cursor.varint();
       const keyStart = cursor.skip(keyLength);
-      offsets.push(cursor.block().end + TRAILER_BYTES);
+      const { start, end } = cursor.block();
+      assert(start === offsets.at(-1), 'the data blocks of an SSTable follow each other from its beginning');
+      offsets.push(end + TRAILER_BYTES);
       if (cursor.at === cursor.end) break;
       for (let i = prefixLength; i < keyLength - KEY_SUFFIX_BYTES; i++) separators[filled++] = contents[keyStart + i]!;
       separatorOffsets.push(filled);
     }
+    assert(offsets.length > 1, 'an SSTable has a data block');
     this.#offsets = Float64Array.from(offsets);
     this.#separators = viewOf(separators.slice(0, filled));
     this.#separatorOffsets = Uint32Array.from(separatorOffsets);
