@@ -11,8 +11,8 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { type Connection, createConnection, type RowDataPacket } from 'mysql2/promise';
+import { Probe, type ProbeOptions, summarize } from '../../test/neighbours/probe.ts';
 import { startServer } from '../../test/support/server-process.ts';
-import { Probe, type ProbeOptions, summarize } from '../neighbours/probe.ts';
 import { prepare } from '../neighbours/works.ts';
 
 /** Runs backups back to back for `seconds` and returns the bytes per second. */

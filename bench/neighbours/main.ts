@@ -8,10 +8,10 @@
 
 import { parseArgs } from 'node:util';
 import { type Connection, createConnection } from 'mysql2/promise';
+import { type Latencies, Probe, summarize } from '../../test/neighbours/probe.ts';
 import { startServer } from '../../test/support/server-process.ts';
 import { openPeer } from '../oltp/peer.ts';
 import type { Target } from '../oltp/sysbench.ts';
-import { type Latencies, Probe, summarize } from './probe.ts';
 import { takeTurns, watchTurns } from './turns.ts';
 import { prepare, WORKS, type Work } from './works.ts';
 

@@ -1,12 +1,14 @@
 /**
- * `npm run test:neighbours [-- --nodes] [--rows N] [NAME…]`
+ * `npm run test:neighbours [-- --nodes] [--rows N] [--checkout DIRECTORY] [NAME…]`
  *
  * Tests fairness with real processes. While one connection runs a statement that
  * takes at least two seconds, another must complete each small statement twenty times. KILL must end any statement
- * within a second, and max_execution_time any SELECT.
+ * within a second, and max_execution_time any SELECT. Beside a series of multi-row INSERTs, the p99 latency of small
+ * statements is bounded.
  *
  * With `--nodes`, the server is the node that leads everything in a cluster of three. No statement may cause an election,
- * or block the event loop for long enough to expire a lease. `--rows` is the size of the largest table.
+ * or block the event loop for long enough to expire a lease. `--rows` is the size of the largest table. `--checkout` runs
+ * the single server of another built checkout.
  */
 
 import { once } from 'node:events';
@@ -17,7 +19,8 @@ import { Worker } from 'node:worker_threads';
 import { type Connection, createConnection, type RowDataPacket } from 'mysql2/promise';
 import { type ServerProcess, startServer } from '../support/server-process.ts';
 import { LeadingNode } from './leading-node.ts';
-import { HUGE_ROWS, makeTables, WORKS, type Work } from './works.ts';
+import { Probe, summarize } from './probe.ts';
+import { HUGE_ROWS, insertBatch, makeTables, WORKS, type Work } from './works.ts';
 
 const MIN_HEAVY_MS = 2000;
 /** The target duration, from which the next size is computed. */
@@ -30,6 +33,12 @@ const MAX_KILL_MS = 1000;
 const WORK_BEFORE_KILL_MS = 100;
 /** A region's lease lasts 900 ms and is renewed every 200 ms. PD's lasts 800 ms. */
 const MAX_BLOCKED_MS = 600;
+const BULK_INSERT_MS = 6000;
+/**
+ * A small statement may wait for as long as this many INSERTs take, so that the bound holds on a slow machine too. A
+ * server that gives each step of a small statement only one turn between two INSERTs falls ever further behind.
+ */
+const MAX_P99_IN_INSERTS = 3;
 
 interface Ended {
   readonly code: string | undefined;
@@ -137,6 +146,22 @@ class Neighbours {
     }
   }
 
+  /** The small statements arrive at a fixed rate, so a server that cannot keep up with them builds a queue. */
+  async besideBulkInserts(): Promise<void> {
+    const heavy = await this.connect();
+    await heavy.query('USE neighbour; CREATE TABLE inserted LIKE big');
+    const probe = await Probe.start({ host: this.#server.host, port: this.#server.sqlPort });
+    const startedAtMs = performance.now();
+    let batches = 0;
+    while (performance.now() - startedAtMs < BULK_INSERT_MS) await insertBatch(heavy, 'inserted', batches++);
+    const insertMs = (performance.now() - startedAtMs) / batches;
+    const { latencies, failures } = await probe.stop();
+    await heavy.end();
+    const { p99 } = summarize(latencies.flat());
+    const found = `a p99 of ${p99.toFixed(0)} ms and ${failures} errors, an INSERT took ${insertMs.toFixed(0)} ms`;
+    await this.#report('latency beside bulk-inserts', failures === 0 && p99 <= MAX_P99_IN_INSERTS * insertMs, found);
+  }
+
   /** `prepare` is not killed. */
   async killed(name: string, prepare: string, sql: string): Promise<void> {
     const [heavy, other] = [await this.connect(), await this.connect()];
@@ -193,10 +218,14 @@ class Neighbours {
 
 const { values, positionals: words } = parseArgs({
   allowPositionals: true,
-  options: { nodes: { type: 'boolean', default: false }, rows: { type: 'string', default: String(HUGE_ROWS) } },
+  options: {
+    nodes: { type: 'boolean', default: false },
+    rows: { type: 'string', default: String(HUGE_ROWS) },
+    checkout: { type: 'string' },
+  },
 });
 const isWanted = (name: string): boolean => words.length === 0 || words.some((word) => name.includes(word));
-const server = values.nodes ? await LeadingNode.start() : await startServer();
+const server = values.nodes ? await LeadingNode.start() : await startServer({ checkout: values.checkout });
 const neighbours = new Neighbours(server);
 try {
   const setup = await neighbours.connect();
@@ -243,6 +272,7 @@ try {
     await neighbours.killed('lock-wait of a DROP', '', 'DROP TABLE changed');
     await setup.query('ROLLBACK');
   }
+  if (isWanted('bulk-inserts')) await neighbours.besideBulkInserts();
   for (const work of WORKS) if (isWanted(work.name)) await neighbours.beside(work);
   await setup.end();
 } finally {

@@ -18,6 +18,16 @@ export interface Work {
   readonly isEndless?: boolean;
 }
 
+/** Inserts the thousand rows of a batch into a table like `big`, with one statement. */
+export async function insertBatch(connection: Connection, table: string, batch: number): Promise<void> {
+  const rows = Array.from({ length: ROWS_PER_INSERT }, (_, i) => {
+    const id = batch * ROWS_PER_INSERT + i + 1;
+    const k = Math.imul(id, 2654435761) >>> 8;
+    return [id, k % 5000, `${k} ${FILL}`];
+  });
+  await connection.query(`INSERT INTO ${table} VALUES ?`, [rows]);
+}
+
 /**
  * Creates `big`, `copies` (joined to read `big` several times), and `huge`, which takes seconds to update on any
  * machine.
@@ -29,13 +39,7 @@ export async function makeTables(connection: Connection, hugeRows: number): Prom
     CREATE TABLE copies (id INT PRIMARY KEY); INSERT INTO copies VALUES (1);
     CREATE TABLE big (id INT PRIMARY KEY, k INT NOT NULL, c VARCHAR(120) NOT NULL, KEY (k))`);
   for (let n = 1; n < 1024; n *= 2) await connection.query(`INSERT INTO copies SELECT id + ${n} FROM copies`);
-  for (let first = 1; first <= ROWS; first += ROWS_PER_INSERT) {
-    const rows = Array.from({ length: ROWS_PER_INSERT }, (_, i) => {
-      const k = Math.imul(first + i, 2654435761) >>> 8;
-      return [first + i, k % 5000, `${k} ${FILL}`];
-    });
-    await connection.query('INSERT INTO big VALUES ?', [rows]);
-  }
+  for (let batch = 0; batch < ROWS / ROWS_PER_INSERT; batch++) await insertBatch(connection, 'big', batch);
   await connection.query(`CREATE TABLE huge LIKE big;
     INSERT INTO huge SELECT b.id + ${ROWS} * (copies.id - 1), b.k, b.c FROM big b JOIN copies ON copies.id <= ${hugeRows / ROWS}`);
 }
