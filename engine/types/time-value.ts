@@ -42,8 +42,7 @@ export function parseTime(text: string, cutsFraction = false): ParsedTime | unde
   const trimmed = text.trim();
   const negative = trimmed.startsWith('-');
   const body = (negative ? trimmed.slice(1) : trimmed).trimStart();
-  // A long string in which a letter follows the first digits, such as a hash, is not a time.
-  if (body.length >= 12 && /^\d{1,6}[a-su-z]/i.test(body)) return undefined;
+  if (isHashLike(body)) return undefined;
   // A full datetime has a space between its halves or no separators at all; otherwise it reads as a time.
   if (body.length >= 12 && !negative && /^\d{11,}(\.|$)|\s/.test(body)) {
     const full = parseDateTime(body, { ...LENIENT_DATES, cutsFraction });
@@ -54,6 +53,11 @@ export function parseTime(text: string, cutsFraction = false): ParsedTime | unde
     if (full === undefined && /^\d{4}-\d\d?-\d\d?\s+\d/.test(body)) return undefined;
   }
   return parseTimeFields(body, negative, cutsFraction);
+}
+
+/** A long string in which a letter follows the first digits, such as a hash, is not a time. */
+export function isHashLike(text: string): boolean {
+  return text.length >= 12 && /^\d{1,6}[a-su-z]/i.test(text);
 }
 
 /** A field above this value makes the string invalid. */

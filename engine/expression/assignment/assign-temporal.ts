@@ -15,7 +15,7 @@ import type { Datum, NonNullDatum } from '../../types/datum.ts';
 import { Decimal } from '../../types/decimal.ts';
 import type { FieldType } from '../../types/field-type.ts';
 import type { Json } from '../../types/json.ts';
-import { clampTime, type ParsedTime, timeFromNumber } from '../../types/time-value.ts';
+import { clampTime, isHashLike, type ParsedTime, timeFromNumber } from '../../types/time-value.ts';
 import { fitTimeFraction, parseSessionTime, splitSecondsFraction, temporalOf } from '../cast/temporal-cast.ts';
 import { valueFormatterOf } from '../cast/text-of.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
@@ -247,7 +247,7 @@ function withMicros(parsed: ParsedTime, micros: number): ParsedTime {
 
 function storeTime(parsed: ParsedTime | undefined, text: string, site: AssignmentSite): Datum {
   if (parsed === undefined) {
-    reportTemporalProblem(/^\s*-?\d/.test(text) ? 'out of range' : 'truncated', text, site);
+    reportTemporalProblem(/^\s*-?\d/.test(text) && !isHashLike(text.trim()) ? 'out of range' : 'truncated', text, site);
     return 0;
   }
   if (parsed.outOfRange) reportTemporalProblem('out of range', text, site);

@@ -46,6 +46,11 @@ export function numericClassOf(expression: Expression): NumericClass {
   }
 }
 
+/** As in MySQL, a hexadecimal literal is an integer only beside another operand. */
+export function unaryClassOf(expression: Expression): NumericClass {
+  return isHexLiteral(expression) ? 'real' : numericClassOf(expression);
+}
+
 /** Returns the class to which both operands are converted. */
 export function commonNumericClass(left: NumericClass, right: NumericClass): NumericClass {
   if (left === 'real' || right === 'real') return 'real';

@@ -21,9 +21,17 @@ import {
 } from '../definition.ts';
 import { divisionByZero } from '../diagnostics.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
-import { type CallExpression, callOf, type Expression } from '../expression.ts';
+import { type CallExpression, callOf, type Expression, isHexLiteral } from '../expression.ts';
 import { printInMessage } from '../print.ts';
-import { asDouble, bigintType, binaryCollation, decimalType, textLength, withNullable } from '../result-types.ts';
+import {
+  asDouble,
+  bigintType,
+  binaryCollation,
+  decimalType,
+  doubleType,
+  textLength,
+  withNullable,
+} from '../result-types.ts';
 import {
   type ArithmeticOperator,
   arithmeticType,
@@ -31,10 +39,16 @@ import {
   type NumericClass,
   numericClassOf,
   precisionOf,
+  unaryClassOf,
 } from './arithmetic-types.ts';
 
 export function castNumeric(expression: Expression, to: NumericClass): Expression {
   return castTo(expression, to, binaryCollation);
+}
+
+/** Returns the type of a sign change. `converted` is the operand as a number. */
+export function unaryTypeOf(operand: Expression, converted: Expression): FieldType {
+  return isHexLiteral(operand) ? doubleType(0) : asDouble(converted.type);
 }
 
 function intOutOfRange(context: EvaluationContext, call: CallExpression): never {
@@ -197,7 +211,7 @@ function exceedsBigint(expression: Expression, options: ResolveOptions): boolean
 
 const negate = immutableUnary('unary -', {
   resolve: (arg, options) => {
-    const meeting = numericClassOf(arg);
+    const meeting = unaryClassOf(arg);
     const { nullable } = arg.type;
     const call = (to: NumericClass, type: Expression['type']): Expression =>
       callOf('unary -', [castNumeric(arg, to)], withNullable(type, nullable));
@@ -209,7 +223,7 @@ const negate = immutableUnary('unary -', {
       const { length } = arg.type;
       return call('int', bigintType(false, length > 0 ? length + (arg.type.unsigned ? 1 : 0) : 20));
     }
-    if (meeting === 'real') return call('real', asDouble(castNumeric(arg, 'real').type));
+    if (meeting === 'real') return call('real', unaryTypeOf(arg, castNumeric(arg, 'real')));
     const { integer, scale } = precisionOf(arg.type);
     return call('decimal', decimalType(integer + scale, scale));
   },

@@ -111,17 +111,22 @@ type QuotingFunction = 'json_quote' | 'json_unquote';
 export function requireText(argument: Expression, functionName: QuotingFunction): Expression {
   // A string function of nothing but NULL has a binary type, and no value to refuse.
   if (argument.kind === 'parameter' || coercibilityOf(argument) === 6) return argument;
-  if (argument.type.class === 'bytes') throw sqlErrors.invalidJsonCharset('binary');
   if (['string', 'null', 'enum', 'set'].includes(argument.type.class)) return argument;
-  if (!argument.type.nullable) throw sqlErrors.incorrectArgumentType(1, functionName);
+  if (!argument.type.nullable && argument.type.class !== 'bytes') throw refusalOf(argument, functionName);
   return conversionNode(`${functionName} refusal`, argument, stringType(0, jsonCollation));
 }
 
 /** Defines the conversion with which `requireText` refuses a value once it is known. */
 export function defineTextRefusal(functionName: QuotingFunction): FunctionDefinition {
-  return castDefinition(`${functionName} refusal`, () => () => {
-    throw sqlErrors.incorrectArgumentType(1, functionName);
+  return castDefinition(`${functionName} refusal`, (call) => () => {
+    throw refusalOf(call.args[0]!, functionName);
   });
+}
+
+function refusalOf({ type }: Expression, functionName: QuotingFunction): Error {
+  return type.class === 'bytes'
+    ? sqlErrors.invalidJsonCharset('binary')
+    : sqlErrors.incorrectArgumentType(1, functionName);
 }
 
 type Reader = (value: Datum, context: EvaluationContext) => JsonArgument;

@@ -22,7 +22,6 @@ import type { EvaluationContext } from '../evaluation-context.ts';
 import { type CallExpression, callOf, type Expression, isAnyNullable, isHexLiteral } from '../expression.ts';
 import { GENERATES_VALUES, IMMUTABLE } from '../function-traits.ts';
 import {
-  asDouble,
   bigintType,
   binaryCollation,
   decimalType,
@@ -33,16 +32,16 @@ import {
   withNullable,
 } from '../result-types.ts';
 import { nullableIfArgumentsNullable, scalar } from '../scalar.ts';
-import { castNumeric, checkedInt, checkedReal } from './arithmetic.ts';
-import { numericClassOf, precisionOf } from './arithmetic-types.ts';
+import { castNumeric, checkedInt, checkedReal, unaryTypeOf } from './arithmetic.ts';
+import { numericClassOf, precisionOf, unaryClassOf } from './arithmetic-types.ts';
 import { constantNumber } from './constant-number.ts';
 import { isTemporal } from './type-groups.ts';
 
 const abs = immutableUnary('abs', {
   resolve: (arg) => {
-    const meeting = numericClassOf(arg);
+    const meeting = unaryClassOf(arg);
     const converted = castNumeric(arg, meeting);
-    const type = meeting === 'int' ? bigintType(arg.type.unsigned, textLength(arg.type)) : asDouble(converted.type);
+    const type = meeting === 'int' ? bigintType(arg.type.unsigned, textLength(arg.type)) : unaryTypeOf(arg, converted);
     return callOf('abs', [converted], withNullable(type, arg.type.nullable));
   },
   bind: (call) => {
@@ -63,7 +62,7 @@ function defineCeilOrFloor(
     minArgs: 1,
     maxArgs: 1,
     resolve: ([arg]) => {
-      const meeting = isTemporal(arg!.type.class) || isHexLiteral(arg!) ? 'real' : numericClassOf(arg!);
+      const meeting = isTemporal(arg!.type.class) ? 'real' : unaryClassOf(arg!);
       const converted = castNumeric(arg!, meeting);
       const { integer } = precisionOf(arg!.type);
       const fits = meeting === 'int' || (meeting === 'decimal' && integer < 18);
@@ -125,7 +124,7 @@ function defineRoundOrTruncate(name: 'round' | 'truncate', minArgs: number): Fun
     minArgs,
     maxArgs: 2,
     resolve: ([arg, digits]) => {
-      const meeting = isTemporal(arg!.type.class) ? 'real' : numericClassOf(arg!);
+      const meeting = isTemporal(arg!.type.class) ? 'real' : unaryClassOf(arg!);
       const args = [castNumeric(arg!, meeting)];
       if (digits !== undefined) args.push(castTo(digits, 'int', binaryCollation));
       const type = withNullable(roundedType(arg!, meeting, digits, truncate), isAnyNullable(args));

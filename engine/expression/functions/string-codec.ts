@@ -67,7 +67,7 @@ const unhex = scalar({
   isCoercible: true,
   traits: IMMUTABLE,
   args: ['text'],
-  result: ({ originals }) => bytesType(Math.ceil(textLength(originals[0]!.type) / 2)),
+  result: ({ originals }) => bytesType(Math.ceil(byteLength(originals[0]!.type) / 2)),
   evaluate: (context, text) => {
     if (!/^[0-9a-fA-F]*$/.test(text)) {
       reportDataError(context, sqlErrors.wrongValueForFunction('string', `'${text}'`, 'unhex'));
@@ -404,6 +404,8 @@ function defineIpStringPredicate(name: string, test: (text: string) => boolean):
 
 const IPV4 = /^(\d{1,3})\.(\d{1,3})\.(\d{1,3})\.(\d{1,3})$/;
 
+const MAX_FORMAT_SCALE = 30;
+
 /** FORMAT(x, d) rounds and groups the digits. The locale changes only the separators. */
 const format: FunctionDefinition = {
   ...scalar({
@@ -413,7 +415,7 @@ const format: FunctionDefinition = {
     optional: 1,
     result: asciiResultType(64),
     evaluate: (context: EvaluationContext, value: Decimal, digits: Int, locale?: string) => {
-      const scale = Math.min(Math.max(Number(digits), 0), 30);
+      const scale = Math.min(Math.max(Number(digits), 0), MAX_FORMAT_SCALE);
       return withSeparators(value.round(scale).toString(), localeSeparators(context, locale));
     },
   }),
@@ -421,11 +423,12 @@ const format: FunctionDefinition = {
     const [value, digits, locale] = args as [Expression, Expression, Expression | undefined];
     const meeting = numericClassOf(value);
     const places = castTo(digits, 'int', binaryCollation);
-    const none: Expression = { kind: 'constant', value: 0, type: places.type };
-    const positive: Expression = callOf('greatest', [places, none], places.type);
+    const bound = (name: string, one: Expression, limit: number): Expression =>
+      callOf(name, [one, { kind: 'constant', value: limit, type: places.type }], places.type);
+    const scale = bound('least', bound('greatest', places, 0), MAX_FORMAT_SCALE);
     // Doubles are rounded as ROUND does, so 2.5 becomes 2.
     const rounded: Expression =
-      meeting === 'real' ? callOf('round', [castTo(value, 'real', binaryCollation), positive], doubleType()) : value;
+      meeting === 'real' ? callOf('round', [castTo(value, 'real', binaryCollation), scale], doubleType()) : value;
     const converted = [castTo(rounded, 'decimal', binaryCollation), places];
     if (locale !== undefined) converted.push(localeName(locale, options.collationConnection));
     const type = withNullable(stringType(64, options.collationConnection), isAnyNullable(args));
