@@ -123,7 +123,10 @@ class Copy {
       /^ {2}([`"].+?[`"]) (?!text|blob)(?!.*(DEFAULT|NOT NULL|GENERATED))/gm,
     ))
       await this.#mysql.run(`ALTER TABLE ${COPY} ALTER COLUMN ${column} DROP DEFAULT`);
-    return this.#renamed(await this.#mysql.ask(`ALTER TABLE ${COPY} ${changes}`));
+    const answer = this.#renamed(await this.#mysql.ask(`ALTER TABLE ${COPY} ${changes}`));
+    if (!answer.warnings.some((warning) => warning.includes(COPY))) return answer;
+    const qualified = decoded((await this.#mysql.ask(`CHECKSUM TABLE ${this.#name} QUICK`)).rows[0]?.[0] ?? '');
+    return { ...answer, warnings: answer.warnings.map((warning) => warning.replace(COPY, qualified)) };
   }
 
   /** Returns the answers to inserting the rows: all of them whatever they hold, and only the converted values. */

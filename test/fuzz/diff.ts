@@ -46,7 +46,7 @@ import {
 export interface Finding {
   readonly sql: string;
   readonly difference: Difference;
-  /** The definitions of the tables that the statement names. */
+  /** The definitions of the tables that the statement names, and for ALTER TABLE also the rows. */
   readonly definitions: readonly string[];
   /** The statements that set the round's conditions. */
   readonly conditions: string;
@@ -189,7 +189,8 @@ export class Differ {
       const instantsBefore = await readInUtc(this.#servers.ours, name);
       const answers = await this.#onBoth((server) => alter(server, sql, name));
       const inquiry = await judgeAlteration(mysql, sql, before, answers);
-      this.#count(this.#findingOf(sql, inquiry, [definitionIn(before.theirs).replace(/\s+/g, ' ')]), answers);
+      const table = [definitionIn(before.theirs).replace(/\s+/g, ' '), JSON.stringify(before.theirs.rows.slice(1))];
+      this.#count(this.#findingOf(sql, inquiry, table), answers);
       before = answers;
       if (JSON.stringify(answers.ours.rows) !== JSON.stringify(answers.theirs.rows)) return;
       const moved = await this.#differingInstants(name);

@@ -26,6 +26,8 @@ export interface Subexpression extends Composite {
   readonly source: string;
   readonly ours: Answer;
   readonly theirs: Answer;
+  /** The answers for each row alone, if it is the first to fail, since the first error hides those of later rows. */
+  readonly singleRows?: readonly Answers[];
 }
 
 export type Clause = 'select list' | 'condition' | 'order' | 'values';
@@ -67,6 +69,7 @@ export interface Evidence {
 }
 
 const NO_EXPRESSIONS: ReadonlySet<Piece['kind']> = new Set(['clause', 'list', 'other']);
+const MAX_SINGLE_ROWS = 100;
 /** Marks an operand while a piece is split. No generated statement has this character. */
 const OPERAND = '\uffff';
 
@@ -151,8 +154,8 @@ class Analyzer {
     const named = new Set(sql.match(/\b[rt]\d+(?=\.)/g));
     const own = aliasesIn(sql);
     const source = this.#sourceOf([...named].filter((alias) => !own.has(alias)));
-    const probe = probeOf({ source }, sql);
-    const [ours, theirs] = await Promise.all([this.#servers.ours.ask(probe), this.#servers.theirs.ask(probe)]);
+    const { ours, theirs } = await this.#ask(probeOf({ source }, sql));
+    const isFirstToFail = theirs.error !== undefined && composite.operands.every((one) => !one.theirs.error);
     const [, alias, column] = /^(\w+)\.([a-z][\w\p{L}]*)$/u.exec(sql) ?? [];
     const declared = alias && column && declaredType(this.#definitions.get(this.#tableOf(alias)) ?? '', column);
     const subexpression = {
@@ -165,9 +168,25 @@ class Analyzer {
       source,
       ours,
       theirs,
+      ...(isFirstToFail && { singleRows: await this.#askForEachRow(sql, source) }),
     };
     this.found.set(sql, subexpression);
     return subexpression;
+  }
+
+  async #ask(sql: string): Promise<Answers> {
+    const [ours, theirs] = await Promise.all([this.#servers.ours.ask(sql), this.#servers.theirs.ask(sql)]);
+    return { ours, theirs };
+  }
+
+  /** Returns nothing unless the expression reads exactly one table. */
+  async #askForEachRow(sql: string, source: string): Promise<readonly Answers[]> {
+    const [, from, id] = /^( FROM \S+ \S+) ORDER BY (\S+)$/.exec(source) ?? [];
+    if (id === undefined) return [];
+    const answers: Answers[] = [];
+    for (const [value] of (await this.#servers.theirs.ask(`SELECT ${id}${source} LIMIT ${MAX_SINGLE_ROWS}`)).rows)
+      answers.push(await this.#ask(probeOf({ source: `${from} WHERE ${id} = ${value}` }, sql)));
+    return answers;
   }
 
   #tableOf(alias: string): string {

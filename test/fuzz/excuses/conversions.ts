@@ -59,6 +59,10 @@ function clampedTo(most: bigint, type: string): (text: string) => string {
     `CAST(CASE WHEN ${text} >= ${most} THEN ${most} WHEN ${text} <= ${-MAX_BIGINT} THEN ${-MAX_BIGINT - 1n} ELSE CAST(${text} AS SIGNED) END AS ${type})`;
 }
 
+/** In MySQL, the numbers that these return have the collation of their arguments. */
+const keepsCollation = ({ shape }: Subexpression): boolean =>
+  /^(FIELD|REGEXP_LIKE|REGEXP_INSTR)\(| REGEXP /.test(shape);
+
 const hasUtf16 = (tables: string): boolean => /COLLATE[ =]utf16_/.test(tables);
 
 /**
@@ -121,9 +125,10 @@ export const CONVERSION_EXCUSES: readonly Excuse[] = [
         ? wrapOperands(one, is('string'), inUtf8mb4('utf8mb4_general_ci'))
         : wrapOperands(
             one,
-            (operand) => /^(STRCMP|CONCAT_WS|GROUP_CONCAT)\(/.test(one.shape) && !isText(operand),
-            // In MySQL, the number that FIELD returns has the collation of its arguments.
-            (text, operand) => (operand.shape.startsWith('FIELD(') ? `(${text} + 0)` : `CONCAT(${text})`),
+            (operand) =>
+              keepsCollation(operand) ||
+              (/^(STRCMP|CONCAT|CONCAT_WS|GROUP_CONCAT)\(/.test(one.shape) && !isText(operand)),
+            (text, operand) => (keepsCollation(operand) ? `((${text}) + 0)` : `CONCAT(${text})`),
           ),
   ),
   {

@@ -255,8 +255,13 @@ const RESULTS: readonly Example[] = [
   },
   {
     kind: 'binary-type-in-json',
-    sql: 'SELECT {JSON_ARRAY({UNHEX({HEX({t1.c1})})}, {IFNULL({t1.c2}, {NULL})})} FROM r1 t1',
+    sql: 'SELECT {JSON_ARRAY({UNHEX({t1.c1})}, {IFNULL({t1.c2}, {NULL})})} FROM r1 t1',
     table: ['c1 TEXT, c2 BLOB', "'a', 'b'"],
+  },
+  {
+    kind: 'bit-beside-null',
+    sql: 'SELECT {COALESCE({NULL}, {t1.c1})} FROM (SELECT * FROM r1) t1 LEFT JOIN r1 t2 ON TRUE ORDER BY t1.id, t2.id',
+    table: ['c1 BIT(8)', '3'],
   },
   {
     kind: 'year-beside-unsigned',

@@ -70,7 +70,7 @@ const TEMPORAL_FUNCTIONS = /^\w*(YEAR|MONTH|DAY|WEEK|QUARTER|HOUR|MINUTE|SECOND|
 
 /** Returns true if the expression has a reason to convert an operand to the target. */
 function convertsTo(target: string, one: Subexpression): boolean {
-  const { shape, operands } = one;
+  const [{ shape }, operands] = [one, parsedOperands(one)];
   if (operands.some(reaches(2 ** 63)) && target === 'number') return true;
   if (target !== 'number')
     return isTemporal(one) || TEMPORAL_FUNCTIONS.test(shape) || (COMPARING.test(shape) && operands.some(isTemporal));
@@ -105,13 +105,9 @@ function isTrueConversion(message: string, { subexpressions, roots = [] }: Case)
     return true;
   const converted = subexpressions.filter((one) => convertsTo(target, one)).flatMap(parsedOperands);
   const tested = roots.filter(({ clause }) => clause === 'condition' && target === 'number');
-  return [
-    ...converted,
-    ...tested.flatMap(({ expression }) => [
-      expression,
-      ...(/^M(IN|AX)\(|^\(SELECT /.test(expression.shape) ? expression.operands : []),
-    ]),
-  ].some((one) => hasComparableValue(one, value));
+  return [...converted, ...tested.map(({ expression }) => expression)]
+    .flatMap((one) => [one, ...(/^M(IN|AX)\(|^\(SELECT /.test(one.shape) ? one.operands : [])])
+    .some((one) => hasComparableValue(one, value));
 }
 
 /** Returns true if an operand is a JSON value that the message's type cannot hold, and is converted to that type. */
@@ -194,7 +190,9 @@ export const MESSAGE_RULES: readonly MessageRule[] = [
     kind: 'evaluation-order',
     covers: (message, side, { subexpressions }) =>
       DATA_ERRORS.has(numberOf(message)) &&
-      subexpressions.some(({ ours, theirs }) => raises(theirs, message) && (side === 'ours' || raises(ours, message))),
+      subexpressions
+        .flatMap((one) => [one, ...(one.singleRows ?? [])])
+        .some(({ ours, theirs }) => raises(theirs, message) && (side === 'ours' || raises(ours, message))),
   },
   {
     kind: 'unreported-conversion',

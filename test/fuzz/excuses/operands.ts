@@ -57,7 +57,9 @@ function asOwnType(one: Subexpression): readonly string[] {
     return [`CAST(${one.template} AS JSON)`];
   // CAST turns the zero date into NULL.
   const casts = isTemporal(one) && !hasZeroDate(one) ? [`CAST(${one.template} AS ${castTypeOf(one)})`] : [];
-  return [...casts, `CONCAT(${one.template})`];
+  const chosen = isTemporal(one) ? [] : choicesOf(one).filter(isTemporal);
+  const asChosen = chosen.map((choice) => `CAST(${one.template} AS ${castTypeOf(choice)})`);
+  return [...casts, `CONCAT(${one.template})`, ...asChosen];
 }
 
 function dependsOnReader(one: Subexpression): boolean {

@@ -44,9 +44,9 @@ export function withoutFailingParts({
   const isUnconvertible = (ours: Answer, theirs: Answer): boolean =>
     ours.error?.startsWith('3854 ') === true && theirs.error === error && /^12(67|70) /.test(error);
   const fails = ({ ours, theirs }: Subexpression): boolean =>
-    [ours, theirs].every(
-      (answer) => answer.error !== undefined && (numberOf(answer.error) === numberOf(error) || raises(answer, error)),
-    ) || isUnconvertible(ours, theirs);
+    // What is an error in a strict write is a warning in the query that evaluates the subexpression.
+    [ours, theirs].every((answer) => numberOf(answer.error ?? '') === numberOf(error) || raises(answer, error)) ||
+    isUnconvertible(ours, theirs);
   const innermost = subexpressions.filter((one) => fails(one) && !one.operands.some(fails));
   const hasRows =
     !/ FROM |^[UD]/.test(template) || subexpressions.some((one) => one.isColumn && one.theirs.rows.length > 0);

@@ -58,7 +58,8 @@ export const DATE = /^\d{4}-(0[1-9]|1[0-2])-(0[1-9]|[12]\d|3[01])( \d\d:\d\d:\d\
 export const TIME = /^-?\d{2,3}:[0-5]\d:[0-5]\d(\.\d+)?$/;
 
 /** Operators and functions that bring their operands to a common type. */
-export const COMPARING = /^\? (<=>|[<>=]+|(NOT )?(IN|BETWEEN)) |^\(\?, \?\) |^(GREATEST|LEAST|NULLIF)\(|^CASE \? WHEN/;
+export const COMPARING =
+  /^\? (<=>|[<>=]+|(NOT )?(IN|BETWEEN)) |^\(\?, \?\) |^(GREATEST|LEAST|NULLIF|STRCMP)\(|^CASE \? WHEN/;
 export const CHOOSING = /^(IF|IFNULL|COALESCE|NULLIF|ELT|GREATEST|LEAST)\(|^CASE /;
 
 /** Returns the operands of which IF and similar functions return one. */

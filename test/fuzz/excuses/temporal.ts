@@ -22,6 +22,8 @@ import {
 
 const isTimestamp = hasType(/^TIMESTAMP/);
 const WITH_OFFSET = '^[0-9]+-[0-9]+-[0-9]+ [0-9:.]+[+-]';
+const READS_TEMPORAL =
+  / AS (DATE|TIME)|^\w*(YEAR|MONTH|DAY|WEEK|QUARTER|HOUR|MINUTE|SECOND|DATE|TIME|EXTRACT)\w*\(| INTERVAL /;
 const hasBareDate = hasValue(/^\d{4}-\d\d-\d\d$/);
 
 function withMidnight(text: string, operand: Subexpression): string {
@@ -158,11 +160,15 @@ export const TEMPORAL_EXCUSES: readonly Excuse[] = [
   ),
   rewriting(
     'year-column-conversion',
-    (one) => one.operands.some(is('year')) && (/ AS DATE/.test(one.shape) || comparedOf(one).length > 0),
+    (one) => one.operands.some(is('year')) && (READS_TEMPORAL.test(one.shape) || comparedOf(one).length > 0),
     (one) =>
-      wrapOperands(one, is('year'), (text) =>
-        / AS DATE/.test(one.shape) ? `CONCAT(LPAD(${text}, 4, '0'), '-01-01')` : `(${text} + 0)`,
-      ),
+      (comparedOf(one).length > 0
+        ? [(text: string) => `(${text} + 0)`]
+        : [
+            (text: string) => `CONCAT(LPAD(${text}, 4, '0'), '-01-01')`,
+            (text: string) => `IF(${text} IS NULL, NULL, TIME'00:00:00')`,
+          ]
+      ).map((wrap) => wrapOperands(one, is('year'), wrap)),
   ),
   {
     kind: 'repeated-hour',

@@ -2,7 +2,7 @@
 
 import type { Subexpression } from '../evidence.ts';
 import type { Excuse } from './excuse.ts';
-import { hasNull, hasType, hasValue, is, isTemporal, isText } from './subexpressions.ts';
+import { choicesOf, hasNull, hasType, hasValue, is, isTemporal, isText } from './subexpressions.ts';
 import { partsOfColumn } from './values.ts';
 
 /** `change` matches Shoal's type family and MySQL's, joined by ` to `. */
@@ -32,6 +32,9 @@ export const TYPE_EXCUSES: readonly Excuse[] = [
     'year-beside-unsigned',
     /^integer to decimal$/,
     (parts) => parts.some(is('year')) && parts.some(hasType(/UNSIGNED/)),
+  ),
+  typeExcuse('bit-beside-null', /^type 16 to integer$/, (parts) =>
+    parts.some((one) => choicesOf(one).some(is('bit')) && choicesOf(one).some(is('null'))),
   ),
   typeExcuse(
     'negated-temporal',
