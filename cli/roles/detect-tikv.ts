@@ -1,6 +1,6 @@
 /** The first step of a gateway, binlog node or columnar node: detects TiKV, and checks that Shoal can use the cluster. */
 
-import { ConfigError, type Logger, pause } from '../../base/index.ts';
+import { ConfigError, type Logger, retry } from '../../base/index.ts';
 import { callOnce, debugpb, kvrpcpb, RpcError } from '../../base/rpc/index.ts';
 import { PdError, type StoreDescriptor } from '../../pd/index.ts';
 import { hasShoalData, hasTidbData } from '../../sql/index.ts';
@@ -38,26 +38,20 @@ async function apiVersionAt(address: string, { clock, security }: PdAccess): Pro
   return info.apiVersion;
 }
 
-/** Returns the stores, and the first API version other than V1 among those that respond. Waits until one does. */
+/** Returns the stores, and the first API version other than V1 among those that respond. Rejects with PdError if none does. */
 async function inspectStores(
   links: PdAccess,
 ): Promise<{ readonly stores: readonly StoreDescriptor[]; readonly version: kvrpcpb.APIVersion }> {
-  for (let hasWarned = false; ; hasWarned = true) {
-    const stores = await links.pd.getAllStores().catch((error: unknown) => {
-      if (error instanceof PdError) return [];
-      throw error;
-    });
-    const results = await Promise.allSettled(stores.map(({ address }) => apiVersionAt(address, links)));
-    const versions = results.flatMap((result) => {
-      if (result.status === 'fulfilled') return [result.value];
-      if (!(result.reason instanceof RpcError)) throw result.reason;
-      // A store that cannot report its version is tested by the first read.
-      return result.reason.code === 'unimplemented' ? [V1] : [];
-    });
-    if (versions.length > 0) return { stores, version: versions.find((version) => version !== V1) ?? V1 };
-    if (!hasWarned) links.logger.warn('no store is responding yet; waiting for one');
-    await pause(links.timers, RETRY_MS);
-  }
+  const stores = await links.pd.getAllStores();
+  const results = await Promise.allSettled(stores.map(({ address }) => apiVersionAt(address, links)));
+  const versions = results.flatMap((result) => {
+    if (result.status === 'fulfilled') return [result.value];
+    if (!(result.reason instanceof RpcError)) throw result.reason;
+    // A store that cannot report its version is tested by the first read.
+    return result.reason.code === 'unimplemented' ? [V1] : [];
+  });
+  if (versions.length === 0) throw new PdError('unavailable', 'no store responds');
+  return { stores, version: versions.find((version) => version !== V1) ?? V1 };
 }
 
 async function detectDataOwners(links: PdAccess): Promise<{ readonly isTidb: boolean; readonly isShoal: boolean }> {
@@ -83,7 +77,12 @@ export async function detectTikv(links: PdAccess): Promise<boolean> {
     return false;
   }
   links.pd.spaceTimestamps(TIMESTAMP_GAP);
-  const { stores, version } = await inspectStores(links);
+  const { stores, version } = await retry(() => inspectStores(links), {
+    timers: links.timers,
+    intervalMs: RETRY_MS,
+    shouldRetry: (error) => error instanceof PdError,
+    onFirstFailure: () => links.logger.warn('no store is responding yet; waiting for one'),
+  });
   warnAboutTikvVersions(stores, links.logger);
   const name = Object.entries(kvrpcpb.APIVersion).find(([, value]) => value === version)?.[0] ?? version;
   const api = `this TiKV cluster uses API ${name}, but ${SUPPORTED_API}`;

@@ -13,6 +13,7 @@ import {
   type Logger,
   pause,
   type Random,
+  retry,
   type TimerHandle,
   type Timers,
 } from '../../base/index.ts';
@@ -550,16 +551,18 @@ export class Replica {
 
   async #writeWithRetry(write: () => Promise<void>): Promise<boolean> {
     if (this.#pendingDiskProbe !== undefined) await this.#pendingDiskProbe;
-    for (let tries = 0; !this.#isClosed; tries++) {
-      try {
-        await this.#measureWriteLatency(write);
-        return true;
-      } catch (error) {
-        if (tries === 0) this.#options.logger?.error({ err: error }, 'failed to write the PD journal; will retry');
-        await pause(this.#options.timers, WRITE_RETRY_MS);
-      }
-    }
-    return false;
+    const { timers, logger } = this.#options;
+    const attempt = async (): Promise<boolean> => {
+      if (this.#isClosed) return false;
+      await this.#measureWriteLatency(write);
+      return true;
+    };
+    return retry(attempt, {
+      timers,
+      intervalMs: WRITE_RETRY_MS,
+      shouldRetry: () => true,
+      onFirstFailure: (err) => logger?.error({ err }, 'failed to write the PD journal; will retry'),
+    });
   }
 
   async #measureWriteLatency(write: () => Promise<void>): Promise<void> {

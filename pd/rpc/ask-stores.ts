@@ -1,6 +1,6 @@
 /** Collects the cluster id, highest ids, timestamps and safe points from the stores, to rebuild a PD that was lost. */
 
-import { pause, type StoreId, type Ts } from '../../base/index.ts';
+import { retry, type StoreId, type Ts } from '../../base/index.ts';
 import { callOnce, debugpb, type RpcContext, rpcErrorOf } from '../../base/rpc/index.ts';
 import { PdError, rejectPdRequest } from '../protocol/messages.ts';
 import type { StoreRebuildReport } from '../replica/rebuild.ts';
@@ -23,17 +23,18 @@ export function fetchRebuildReports(
 async function fetchReportWithRetries(address: string, options: RpcContext): Promise<StoreRebuildReport> {
   const { clock, timers, logger } = options;
   const endMs = clock.monotonicMs() + RETRY_DEADLINE_MS;
-  for (let tries = 0; ; tries++) {
-    try {
-      return await fetchRebuildReport(address, options);
-    } catch (error) {
-      if (error instanceof PdError) throw error;
-      const { code, message } = rpcErrorOf(error);
-      if (code !== 'unavailable' || clock.monotonicMs() > endMs)
-        rejectPdRequest(`the store at ${address} does not answer: ${message}`);
-      if (tries === 0) logger?.warn({ address, err: error }, 'failed to reach a store while rebuilding PD; will retry');
-      await pause(timers, RETRY_MS);
-    }
+  try {
+    return await retry(() => fetchRebuildReport(address, options), {
+      timers,
+      intervalMs: RETRY_MS,
+      shouldRetry: (error) =>
+        !(error instanceof PdError) && rpcErrorOf(error).code === 'unavailable' && clock.monotonicMs() <= endMs,
+      onFirstFailure: (err) =>
+        logger?.warn({ address, err }, 'failed to reach a store while rebuilding PD; will retry'),
+    });
+  } catch (error) {
+    if (error instanceof PdError) throw error;
+    return rejectPdRequest(`the store at ${address} does not answer: ${rpcErrorOf(error).message}`);
   }
 }
 

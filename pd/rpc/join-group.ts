@@ -1,6 +1,6 @@
 /** The client of the calls that list, add (`--join`) and remove the members of a PD group. */
 
-import { pause, reportIfBug } from '../../base/index.ts';
+import { reportIfBug, retry } from '../../base/index.ts';
 import { callOnce, etcdserverpb, pdpb, type RpcContext, rpcErrorOf } from '../../base/rpc/index.ts';
 import { PdError } from '../protocol/messages.ts';
 import { addressOfUrl, type Member } from '../replica/member.ts';
@@ -54,22 +54,31 @@ export async function removeMember(endpoint: string, links: ConnectionOptions, m
 }
 
 /** Retries until a member responds. Rejects with PdError 'invalid-value' if the group rejects the new member. */
-export async function joinGroup(options: JoinOptions): Promise<Member> {
-  const { endpoints, timers, logger } = options;
-  for (let tries = 0; ; tries++) {
-    for (const endpoint of endpoints) {
-      try {
-        const member = await addMember(endpoint, options);
-        if (member !== undefined) return member;
-      } catch (error) {
-        const { code, message } = rpcErrorOf(error);
-        if (code !== 'unavailable' && code !== 'deadline-exceeded')
-          throw new PdError('invalid-value', `${endpoint} rejected the new PD member: ${message}`);
-        if (tries === 0) logger?.warn({ address: endpoint, err: error }, 'failed to join the PD group; will retry');
-      }
+export function joinGroup(options: JoinOptions): Promise<Member> {
+  const { timers, logger } = options;
+  return retry(() => joinThroughAnyEndpoint(options), {
+    timers,
+    intervalMs: RETRY_MS,
+    shouldRetry: (error) => error instanceof PdError && error.kind === 'unavailable',
+    onFirstFailure: (err) => logger?.warn({ err }, 'failed to join the PD group; will retry'),
+  });
+}
+
+async function joinThroughAnyEndpoint(options: JoinOptions): Promise<Member> {
+  const failures: string[] = [];
+  for (const endpoint of options.endpoints) {
+    try {
+      const member = await addMember(endpoint, options);
+      if (member !== undefined) return member;
+      failures.push(`${endpoint} does not list the new member`);
+    } catch (error) {
+      const { code, message } = rpcErrorOf(error);
+      if (code !== 'unavailable' && code !== 'deadline-exceeded')
+        throw new PdError('invalid-value', `${endpoint} rejected the new PD member: ${message}`);
+      failures.push(`${endpoint}: ${message}`);
     }
-    await pause(timers, RETRY_MS);
   }
+  throw new PdError('unavailable', failures.join('; '));
 }
 
 const MEMBER_LIST_TIMEOUT_MS = 1000;

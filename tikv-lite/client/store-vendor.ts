@@ -3,7 +3,7 @@
  * extensions.
  */
 
-import { type Logger, pause, type Timers } from '../../base/index.ts';
+import { type Logger, retry, type Timers } from '../../base/index.ts';
 import { type PdClient, PdError, type StoreDescriptor } from '../../pd/index.ts';
 
 const RETRY_MS = 200;
@@ -19,17 +19,16 @@ export function areTikv(stores: readonly StoreDescriptor[]): boolean {
 }
 
 /** Waits until a first store has joined. */
-export async function hasTikvStores({ pd, timers, logger }: VendorCheckOptions): Promise<boolean> {
-  for (let isTold = false; ; isTold = true) {
-    let reason = 'no store has joined';
-    try {
-      const stores = await pd.getAllStores();
-      if (stores.length > 0) return areTikv(stores);
-    } catch (error) {
-      if (!(error instanceof PdError)) throw error;
-      reason = error.message;
-    }
-    if (!isTold) logger?.warn({ reason }, 'the cluster is not ready yet; waiting for it');
-    await pause(timers, RETRY_MS);
-  }
+export function hasTikvStores({ pd, timers, logger }: VendorCheckOptions): Promise<boolean> {
+  const detect = async (): Promise<boolean> => {
+    const stores = await pd.getAllStores();
+    if (stores.length === 0) throw new PdError('unavailable', 'no store has joined');
+    return areTikv(stores);
+  };
+  return retry(detect, {
+    timers,
+    intervalMs: RETRY_MS,
+    shouldRetry: (error) => error instanceof PdError,
+    onFirstFailure: ({ message }) => logger?.warn({ reason: message }, 'the cluster is not ready yet; waiting for it'),
+  });
 }

@@ -3,7 +3,7 @@
  * once.
  */
 
-import { type Key, type Logger, pause, type Timers } from '../../base/index.ts';
+import { type Key, type Logger, retry, type Timers } from '../../base/index.ts';
 import { type Storage, TransactionError } from './storage.ts';
 
 const RETRY_MS = 200;
@@ -20,14 +20,11 @@ interface StorageWaitOptions {
  * Resolves when PD and the store of the first region respond. Retries 'unavailable' and rejects with any other error.
  */
 export async function waitUntilStorageReady({ storage, timers, logger }: StorageWaitOptions): Promise<void> {
-  for (let isTold = false; ; isTold = true) {
-    try {
-      await storage.snapshot(await storage.currentTs()).get(PROBE_KEY);
-      return;
-    } catch (error) {
-      if (!(error instanceof TransactionError) || error.kind !== 'unavailable') throw error;
-      if (!isTold) logger?.warn({ reason: error.message }, 'the cluster is not responding yet; waiting for it');
-      await pause(timers, RETRY_MS);
-    }
-  }
+  await retry(async () => storage.snapshot(await storage.currentTs()).get(PROBE_KEY), {
+    timers,
+    intervalMs: RETRY_MS,
+    shouldRetry: (error) => error instanceof TransactionError && error.kind === 'unavailable',
+    onFirstFailure: ({ message }) =>
+      logger?.warn({ reason: message }, 'the cluster is not responding yet; waiting for it'),
+  });
 }

@@ -11,9 +11,9 @@ import {
   type Disk,
   type Logger,
   type PeerId,
-  pause,
   type RegionId,
   reportIfBug,
+  retry,
   type StoreId,
   type Timers,
 } from '../../base/index.ts';
@@ -113,17 +113,14 @@ async function bootstrap(options: JoinOptions, storeId: StoreId, region: Region)
 }
 
 /** Repeats a request while PD is unreachable. */
-export async function retryUntilPdResponds<T>(
+export function retryUntilPdResponds<T>(
   { timers, logger }: Pick<JoinOptions, 'timers' | 'logger'>,
   request: () => Promise<T>,
 ): Promise<T> {
-  for (let tries = 0; ; tries++) {
-    try {
-      return await request();
-    } catch (error) {
-      if (!(error instanceof PdError) || error.kind !== 'unavailable') throw error;
-      if (tries === 0) logger?.warn({ err: error }, 'PD is not responding; retrying');
-      await pause(timers, RETRY_MS);
-    }
-  }
+  return retry(request, {
+    timers,
+    intervalMs: RETRY_MS,
+    shouldRetry: (error) => error instanceof PdError && error.kind === 'unavailable',
+    onFirstFailure: (err) => logger?.warn({ err }, 'PD is not responding; retrying'),
+  });
 }
