@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { type Disk, DiskError, type Network, tryOr } from '../../base/index.ts';
 import { BackupError } from '../target.ts';
 import { amazonUrl, type EnvironmentVariables, type S3Credentials } from './s3-location.ts';
-import { textIn } from './s3-xml.ts';
+import { parseXml } from './s3-xml.ts';
 
 export interface FoundCredentials {
   readonly credentials: S3Credentials;
@@ -72,9 +72,9 @@ async function fromWebIdentity(options: SourceOptions): Promise<FoundCredentials
     WebIdentityToken: await readToken(disk, tokenFile),
   });
   const url = variables['AWS_ENDPOINT_URL_STS'] || variables['AWS_ENDPOINT_URL'] || amazonUrl('sts', region);
-  const xml = await request(network, 'STS', url, { method: 'POST', body });
+  const xml = parseXml(await request(network, 'STS', url, { method: 'POST', body }));
   const [id, secret, token, expiration] = ['AccessKeyId', 'SecretAccessKey', 'SessionToken', 'Expiration'].map((name) =>
-    textIn(xml, name).trim(),
+    xml.text(name).trim(),
   );
   return toFoundCredentials(id, secret, token, expiration) ?? noCredentialsFrom('STS');
 }
@@ -154,7 +154,7 @@ async function request(
   }
   if (status === 200) return text;
   const message =
-    `${source} refuses to issue credentials: status ${status} ${textIn(text, 'Code').slice(0, 80)}`.trim();
+    `${source} refuses to issue credentials: status ${status} ${parseXml(text).text('Code').slice(0, 80)}`.trim();
   throw status >= 500 || status === 429 ? new SourceUnavailableError(message) : new BackupError(message);
 }
 

@@ -10,7 +10,7 @@ import { BackupError, UnreadableFileError } from '../target.ts';
 import { SourceUnavailableError } from './credential-sources.ts';
 import { RenewedCredentials } from './renewed-credentials.ts';
 import { amazonUrl, type S3Credentials, type S3Location } from './s3-location.ts';
-import { isCompleteWithElement, textIn } from './s3-xml.ts';
+import { parseXml, type XmlNode } from './s3-xml.ts';
 
 export interface S3Request {
   readonly method: 'GET' | 'HEAD' | 'PUT' | 'POST' | 'DELETE';
@@ -135,15 +135,15 @@ export class S3Client {
     const { status } = answer;
     if (request.expected?.includes(status) === true) return answer;
     const isObject = status < 300 && request.method === 'GET' && request.result === undefined;
-    const text = isObject ? '' : answer.body.toString();
-    if (status < 300 && !text.includes('<Error>')) {
-      if (request.result === undefined || isCompleteWithElement(text, request.result)) return answer;
+    const xml = parseXml(isObject ? '' : answer.body.toString());
+    if (status < 300 && !xml.has('Error')) {
+      if (request.result === undefined || xml.isCompleteWith(request.result)) return answer;
       const message = `failed to access ${this.location.shown}: the response ends without ${request.result}`;
       return { error: new BackupError(message), retry: 'later' };
     }
-    const code = textIn(text, 'Code');
-    const error = this.#responseError(status, code, text);
-    if (this.#correctRegionOrClock(answer, code, text)) return { error, retry: 'now' };
+    const code = xml.text('Code');
+    const error = this.#responseError(status, code, xml);
+    if (this.#correctRegionOrClock(answer, code, xml)) return { error, retry: 'now' };
     const isRejected = (status === 400 || status === 403) && CREDENTIAL_ERROR_CODES.includes(code);
     if (isRejected && (await this.#credentials.replace(credentials))) return { error, retry: 'now' };
     const isTransient = (status >= 500 && status !== 501) || status === 429 || TRANSIENT_CODES.includes(code);
@@ -189,8 +189,8 @@ export class S3Client {
   }
 
   /** Adopts the region or the time that an error response reports, and returns whether a retry may now succeed. */
-  #correctRegionOrClock({ headers }: S3Response, code: string, text: string): boolean {
-    const region = headers.get('x-amz-bucket-region') ?? textIn(text, 'Region');
+  #correctRegionOrClock({ headers }: S3Response, code: string, xml: XmlNode): boolean {
+    const region = headers.get('x-amz-bucket-region') ?? xml.text('Region');
     const isElsewhere = ['PermanentRedirect', 'AuthorizationHeaderMalformed', 'TemporaryRedirect', ''].includes(code);
     if (isElsewhere && /^[a-z0-9-]+$/.test(region) && region !== this.#region) {
       this.#region = region;
@@ -213,9 +213,9 @@ export class S3Client {
     return new BackupError(`${this.location.shown} cannot be reached at ${origin}: ${reason ?? error.message}`);
   }
 
-  #responseError(status: number, code: string, text: string): BackupError {
+  #responseError(status: number, code: string, xml: XmlNode): BackupError {
     const { shown } = this.location;
-    const said = [code, textIn(text, 'Message')].filter((part) => part !== '').join(', ') || `status ${status}`;
+    const said = [code, xml.text('Message')].filter((part) => part !== '').join(', ') || `status ${status}`;
     const remedy = HINTS_BY_ERROR_CODE[code] ?? (status === 403 ? HINTS_BY_ERROR_CODE['AccessDenied'] : undefined);
     return new (code === 'InvalidObjectState' ? UnreadableFileError : BackupError)(
       `failed to access ${shown}: ${said.slice(0, 300)}${remedy === undefined ? '' : ` (${remedy})`}`,

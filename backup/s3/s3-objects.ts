@@ -5,7 +5,7 @@
 
 import { BackupError } from '../target.ts';
 import type { S3Client } from './s3-client.ts';
-import { elementsIn, textIn } from './s3-xml.ts';
+import { parseXml } from './s3-xml.ts';
 
 export interface ListedObject {
   readonly key: string;
@@ -27,13 +27,13 @@ export async function listObjects(client: S3Client, prefix: string, delimiter?: 
   if (delimiter !== undefined) query['delimiter'] = delimiter;
   for (;;) {
     const { body } = await client.request({ method: 'GET', query, result: 'IsTruncated' });
-    const xml = body.toString();
-    const plain = textIn(xml, 'EncodingType') === 'url' ? decodedKey : (text: string) => text;
-    for (const entry of elementsIn(xml, 'Contents'))
-      objects.push({ key: plain(textIn(entry, 'Key')), bytes: Number(textIn(entry, 'Size')) });
-    for (const entry of elementsIn(xml, 'CommonPrefixes')) prefixes.push(plain(textIn(entry, 'Prefix')));
-    const next = textIn(xml, 'NextContinuationToken');
-    if (textIn(xml, 'IsTruncated') !== 'true') return { objects, prefixes };
+    const xml = parseXml(body.toString());
+    const plain = xml.text('EncodingType') === 'url' ? decodedKey : (text: string) => text;
+    for (const entry of xml.elements('Contents'))
+      objects.push({ key: plain(entry.text('Key')), bytes: Number(entry.text('Size')) });
+    for (const entry of xml.elements('CommonPrefixes')) prefixes.push(plain(entry.text('Prefix')));
+    const next = xml.text('NextContinuationToken');
+    if (xml.text('IsTruncated') !== 'true') return { objects, prefixes };
     if (next === '' || next === query['continuation-token'])
       throw new BackupError(
         `${client.location.shown}: the store truncated an object listing without a new continuation token`,
@@ -73,14 +73,14 @@ export async function listUploads(client: S3Client, prefix: string): Promise<rea
     // Not every store implements this, and it needs a permission of its own. Without it, uploads are not resumed.
     const { status, body } = await client.request({ method: 'GET', query, expected: [403, 404, 501] });
     if (status >= 300) return [];
-    const xml = body.toString();
-    for (const entry of elementsIn(xml, 'Upload'))
-      found.push({ key: textIn(entry, 'Key'), id: textIn(entry, 'UploadId'), begun: textIn(entry, 'Initiated') });
-    const next = textIn(xml, 'NextKeyMarker');
-    if (textIn(xml, 'IsTruncated') !== 'true' || next === '') break;
-    if (next === query['key-marker'] && textIn(xml, 'NextUploadIdMarker') === query['upload-id-marker']) break;
+    const xml = parseXml(body.toString());
+    for (const entry of xml.elements('Upload'))
+      found.push({ key: entry.text('Key'), id: entry.text('UploadId'), begun: entry.text('Initiated') });
+    const next = xml.text('NextKeyMarker');
+    if (xml.text('IsTruncated') !== 'true' || next === '') break;
+    if (next === query['key-marker'] && xml.text('NextUploadIdMarker') === query['upload-id-marker']) break;
     query['key-marker'] = next;
-    query['upload-id-marker'] = textIn(xml, 'NextUploadIdMarker');
+    query['upload-id-marker'] = xml.text('NextUploadIdMarker');
   }
   return found.sort((left, right) => (left.begun < right.begun ? -1 : 1));
 }
@@ -102,13 +102,13 @@ export async function listParts(client: S3Client, { key, id }: Upload): Promise<
   for (;;) {
     const { status, body } = await client.request({ method: 'GET', key, query, expected: [403, 404, 501] });
     if (status >= 300) return new Map();
-    const xml = body.toString();
-    for (const entry of elementsIn(xml, 'Part')) {
-      const etag = textIn(entry, 'ETag').replaceAll('"', '');
-      parts.set(Number(textIn(entry, 'PartNumber')), { bytes: Number(textIn(entry, 'Size')), etag });
+    const xml = parseXml(body.toString());
+    for (const entry of xml.elements('Part')) {
+      const etag = entry.text('ETag').replaceAll('"', '');
+      parts.set(Number(entry.text('PartNumber')), { bytes: Number(entry.text('Size')), etag });
     }
-    const next = textIn(xml, 'NextPartNumberMarker');
-    if (textIn(xml, 'IsTruncated') !== 'true' || next === query['part-number-marker']) return parts;
+    const next = xml.text('NextPartNumberMarker');
+    if (xml.text('IsTruncated') !== 'true' || next === query['part-number-marker']) return parts;
     query['part-number-marker'] = next;
   }
 }

@@ -8,7 +8,7 @@ import { reportIfBug } from '../../base/index.ts';
 import { BackupError, type TargetWriter } from '../target.ts';
 import type { BodyDigests, S3Client } from './s3-client.ts';
 import { abortUpload, listParts, listUploads, type Upload, type UploadedPart } from './s3-objects.ts';
-import { textIn } from './s3-xml.ts';
+import { parseXml } from './s3-xml.ts';
 
 const FIRST_PART_BYTES = 8 << 20;
 const PARTS_PER_SIZE_INCREASE = 100;
@@ -124,7 +124,7 @@ export class S3Writer implements TargetWriter {
     }
     const headers = client.location.objectHeaders;
     const { body } = await client.request({ method: 'POST', key, query: { uploads: '' }, headers, result: 'UploadId' });
-    return { key, id: textIn(body.toString(), 'UploadId') };
+    return { key, id: parseXml(body.toString()).text('UploadId') };
   }
 
   async commit(): Promise<void> {
