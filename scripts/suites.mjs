@@ -92,6 +92,7 @@ const MANUAL_EXAMPLES = ['docs/sql-examples.medium', 'docs/data-directory.medium
 export const CI = [
   { name: 'unit', command: ['npm', 'test'], minutes: 5, alone: true, testsManual: true },
   script('check', 1.5, 'check', { alone: true, isSingleTest: true, testsManual: true }),
+  script('audit', 0.5, 'audit', { isSingleTest: true }),
   script('upgrade', 3.5, 'test:upgrade', ALONE),
   script('chaos-nodes', 2, 'test:chaos --nodes --rounds 6 --seed 1', ALONE),
   script('cdc', 2.5, 'test:ecosystem cdc mysql-gtid debezium canal --seed 1'),

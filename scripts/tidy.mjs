@@ -143,8 +143,27 @@ const SINGLE_MECHANISMS = [
     ],
   },
 ];
-/** Packages that only tests, benchmarks and scripts may use. Any other imported package is bundled into the release. */
-const NOT_SHIPPED = ['fast-check', 'node-sql-parser', 'protobufjs', 'rolldown', 'ts-proto', 'typescript'];
+/**
+ * Packages that only tests, benchmarks and scripts may use. Any other imported package is bundled into the release, so the
+ * bundle alone cannot reveal a wrong import. It does prove that this list is complete (`checkNotShipped`).
+ */
+const NOT_SHIPPED = [
+  '@biomejs/biome',
+  '@planetscale/database',
+  '@xterm/headless',
+  'fast-check',
+  'node-sql-parser',
+  'oxlint',
+  'oxlint-tsgolint',
+  'playwright-core',
+  'protobufjs',
+  'rolldown',
+  'ts-proto',
+  'typescript',
+  'wabt',
+];
+/** The browser build is not always there. Its packages are those that `base/env/browser` imports, and this one. */
+const browserPackages = new Set(['pathe']);
 const notShipped = ['test/', 'bench/'];
 const MAX_LINES = 1000;
 const problems = [];
@@ -172,8 +191,22 @@ function stripComments(text) {
 
 function checkPackage(path, name) {
   const owner = name.split('/', name.startsWith('@') ? 2 : 1).join('/');
+  if (path.startsWith('base/env/browser/')) browserPackages.add(owner);
   if (!NOT_SHIPPED.includes(owner) || notShipped.some((folder) => path.startsWith(folder))) return;
   problems.push(`${path}: ${owner} is for tests and benchmarks, and would be put into the package`);
+}
+
+/** Requires that `NOT_SHIPPED` has exactly the development dependencies that no bundle contains. */
+function checkNotShipped() {
+  const readJson = (path) => JSON.parse(readFileSync(join(root, path), 'utf8'));
+  const bundled = readJson('dist/program/sbom.cdx.json').components.map(({ name }) => name);
+  const unbundled = Object.keys(readJson('package.json').devDependencies).filter(
+    (name) => !name.startsWith('@types/') && !bundled.includes(name) && !browserPackages.has(name),
+  );
+  for (const name of unbundled.filter((one) => !NOT_SHIPPED.includes(one)))
+    problems.push(`package.json: no bundle contains ${name}; remove it, or add it to NOT_SHIPPED in scripts/tidy.mjs`);
+  for (const name of NOT_SHIPPED.filter((one) => !unbundled.includes(one)))
+    problems.push(`scripts/tidy.mjs: ${name} is in NOT_SHIPPED, but it is bundled or no longer a dependency`);
 }
 
 /** Checks the packages that a file imports, and returns the files of the repository that it imports. */
@@ -237,6 +270,7 @@ for (const layer of [...Object.keys(TOP_LEVEL_IMPORTS), 'test', 'bench']) {
 }
 
 problems.push(...layerProblems(imports));
+checkNotShipped();
 
 for (const page of sourceFiles(root, '.md')) {
   for (const [, target] of readFileSync(page, 'utf8').matchAll(/\]\((?!\w+:|#)([^)#\s]+)/g)) {
