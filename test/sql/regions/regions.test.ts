@@ -1,22 +1,23 @@
 /** SHOW TABLE REGIONS, SPLIT TABLE and the system tables about regions. */
 
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
+import { afterEach, beforeEach, test } from 'node:test';
 import type { Connection } from 'mysql2/promise';
+import { eventually } from '../../upgrade/followers.ts';
 import { rowsOf, type SqlServer } from '../session/sql-server.ts';
 import { startStoreServer } from '../support/store-server.ts';
 
 let server: SqlServer;
 let connection: Connection;
 
-before(async () => {
+beforeEach(async () => {
   server = await startStoreServer();
   connection = await server.connect();
   await connection.query('CREATE DATABASE regions');
   await connection.query('USE regions');
 });
 
-after(async () => {
+afterEach(async () => {
   assert.deepEqual(server.internalErrors, []);
   await server.close();
 });
@@ -35,6 +36,13 @@ async function tableId(name: string): Promise<number> {
   return row?.['TABLE_ID'] as number;
 }
 
+/** PD learns the leader of a new region from its first heartbeat. */
+function untilAllRegionsAreLed(): Promise<void> {
+  const unled =
+    'SELECT REGION_ID FROM information_schema.tikv_region_peers GROUP BY REGION_ID HAVING SUM(IS_LEADER) = 0';
+  return eventually(async () => assert.deepEqual(await rows(unled), []));
+}
+
 test('SPLIT TABLE divides an integer range, and rows are read and written across the regions', async () => {
   await connection.query('CREATE TABLE t (id BIGINT PRIMARY KEY, v INT)');
   for (let id = 0; id < 100_000; id += 10_000) await connection.query(`INSERT INTO t VALUES (${id}, ${id / 10_000})`);
@@ -42,8 +50,9 @@ test('SPLIT TABLE divides an integer range, and rows are read and written across
     { TOTAL_SPLIT_REGION: 9, SCATTER_FINISH_RATIO: 1 },
   ]);
   const id = await tableId('t');
-  let shown = await rows('SHOW TABLE t REGIONS');
-  while (shown.some((row) => row['LEADER_STORE_ID'] !== 1)) shown = await rows('SHOW TABLE t REGIONS');
+  await untilAllRegionsAreLed();
+  const shown = await rows('SHOW TABLE t REGIONS');
+  assert.ok(shown.every((row) => row['LEADER_STORE_ID'] === 1));
   assert.deepEqual(
     shown.map((row) => row['START_KEY']).slice(1),
     Array.from({ length: 9 }, (_, at) => `t_${id}_r_${(at + 1) * 10_000}`),
@@ -123,9 +132,10 @@ test('SPLIT TABLE refuses invalid arguments', async () => {
 });
 
 test('the system tables list the regions (key ranges), their replicas and the storage node', async () => {
+  await connection.query('CREATE TABLE i (id INT PRIMARY KEY, name VARCHAR(20), KEY by_name (name))');
+  await rows("SPLIT TABLE i INDEX by_name BY ('h'), ('p')");
+  await untilAllRegionsAreLed();
   const regions = await rows('SELECT DISTINCT REGION_ID FROM information_schema.tikv_region_status');
-  const unled = 'SELECT 1 FROM information_schema.tikv_region_peers GROUP BY REGION_ID HAVING SUM(IS_LEADER) = 0';
-  while ((await rows(unled)).length > 0);
   const peers = await rows('SELECT * FROM information_schema.tikv_region_peers');
   assert.equal(peers.length, regions.length);
   assert.ok(peers.every((row) => row['IS_LEADER'] === 1 && row['STATUS'] === 'NORMAL' && row['STORE_ID'] === 1));
