@@ -4,6 +4,7 @@
  */
 
 import { z } from 'zod';
+import { MAX_ELECTION_TIMEOUT_MS, MIN_ELECTION_TIMEOUT_MS } from '../raft/index.ts';
 
 /** The commands that run a server process. */
 export const SERVER_COMMANDS = ['start', 'pd', 'store', 'sql', 'binlog', 'columnar'] as const;
@@ -317,7 +318,7 @@ const store = z.strictObject({
 const raftKey = keyReadBy(['start', 'pd', 'store']);
 const raft = z.strictObject({
   'election-timeout-ms': raftKey(
-    integer(1000, 60_000).default(1000),
+    integer(MIN_ELECTION_TIMEOUT_MS, MAX_ELECTION_TIMEOUT_MS).default(MIN_ELECTION_TIMEOUT_MS),
     'How long the leader of a region or of PD may be silent before another one is elected.',
   ),
   'stall-grace-ms': startKey(

@@ -6,6 +6,10 @@
 
 import type { Config } from './config.ts';
 
+/** The range of the election timeout that can be configured. The shortest is also the default. */
+export const MIN_ELECTION_TIMEOUT_MS = 1000;
+export const MAX_ELECTION_TIMEOUT_MS = 60_000;
+
 export interface FailureDetector<Id> {
   readonly electionTimeoutMs: number;
   /** Returns the further time that a member gets because it is alive but stalled. Call it repeatedly while it is silent. */

@@ -11,7 +11,13 @@ export {
   encodeConfChange,
 } from './confchange/conf-change.ts';
 export type { Config } from './config.ts';
-export { electionTiming, type FailureDetector, mapFailureDetector } from './failure-detector.ts';
+export {
+  electionTiming,
+  type FailureDetector,
+  MAX_ELECTION_TIMEOUT_MS,
+  MIN_ELECTION_TIMEOUT_MS,
+  mapFailureDetector,
+} from './failure-detector.ts';
 export { MemoryStorage } from './log/memory-storage.ts';
 export type { EntryId } from './log/raft-log.ts';
 export type { LogGap, Storage } from './log/storage.ts';

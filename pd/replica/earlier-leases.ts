@@ -4,11 +4,7 @@
  */
 
 import { type Env, type Logger, pause } from '../../base/index.ts';
-import type { FailureDetector } from '../../raft/index.ts';
-import { ELECTION_TICKS, TICK_MS } from './limits.ts';
-
-const SHORTEST_TIMEOUT_MS = ELECTION_TICKS * TICK_MS;
-const LONGEST_TIMEOUT_MS = 60_000;
+import { type FailureDetector, MAX_ELECTION_TIMEOUT_MS, MIN_ELECTION_TIMEOUT_MS } from '../../raft/index.ts';
 
 /** Call this before the member of a locked directory answers any message. Rejects with DiskError. */
 export async function outlastEarlierLeases(
@@ -23,8 +19,8 @@ export async function outlastEarlierLeases(
   const bytes = await disk.readFile(path);
   const earlierMs =
     bytes === undefined
-      ? SHORTEST_TIMEOUT_MS
-      : Math.min(Number(Buffer.from(bytes).toString()) || LONGEST_TIMEOUT_MS, LONGEST_TIMEOUT_MS);
+      ? MIN_ELECTION_TIMEOUT_MS
+      : Math.min(Number(Buffer.from(bytes).toString()) || MAX_ELECTION_TIMEOUT_MS, MAX_ELECTION_TIMEOUT_MS);
   if (earlierMs === timeoutMs) return;
   if (earlierMs > timeoutMs) {
     const waitMs = earlierMs - timeoutMs;
