@@ -77,17 +77,17 @@ export function rowImageColumnsOf(table: TableFormat, change: RowChange, rules: 
   const primary = table.primaryKey.map(({ column }) => column);
   const key = primary.length > 0 || !knowsUniqueKeys ? primary : (table.uniqueKey ?? []);
   const identity = key.length > 0 ? key.toSorted((left, right) => left - right) : all;
-  const withFew = (few: (i: number) => boolean): readonly number[] =>
-    all.filter((i) => few(i) || (image === 'noblob' && !isBlobColumn(table.columns[i] as EventColumn)));
-  const found = withFew((i) => identity.includes(i));
+  const imageColumns = (isRequired: (i: number) => boolean): readonly number[] =>
+    all.filter((i) => isRequired(i) || (image === 'noblob' && !isBlobColumn(table.columns[i] as EventColumn)));
+  const found = imageColumns((i) => identity.includes(i));
   if (after === null) return { before: found, after: all };
   if (before === null)
     return written === undefined || written === 'all'
       ? { before: identity, after: all }
-      : { before: identity, after: withFew((i) => written.has(i)), isNamed: image === 'minimal' };
+      : { before: identity, after: imageColumns((i) => written.has(i)), isNamed: image === 'minimal' };
   const isChanged = (i: number): boolean =>
     !isSameInImage(table.columns[i] as EventColumn, before[i] ?? null, after[i] ?? null);
-  const kept = withFew((i) => written === 'all' || written?.has(i) === true || isChanged(i));
+  const kept = imageColumns((i) => written === 'all' || written?.has(i) === true || isChanged(i));
   const isNamed = written !== undefined && (image === 'noblob' || written !== 'all');
   return isNamed ? { before: found, after: kept, isNamed } : { before: found, after: kept };
 }

@@ -44,13 +44,13 @@ export class LagWatch {
 
   /**
    * Watches the log until the returned function is called. `giveUp` is called on every tick on which the log is behind,
-   * from `patienceMs` after this call on.
+   * from `graceMs` after this call on.
    */
-  watch(patienceMs: number, giveUp: () => void): () => void {
+  watch(graceMs: number, giveUp: () => void): () => void {
     let waitedMs = 0;
     const listener = (): void => {
       waitedMs += TICK_MS;
-      if (this.isBehind && waitedMs >= patienceMs) giveUp();
+      if (this.isBehind && waitedMs >= graceMs) giveUp();
     };
     this.#listeners.add(listener);
     this.#timer ??= this.#options.timers.after(TICK_MS, () => this.#tick());

@@ -63,8 +63,8 @@ export class GrpcColumnarTransport implements NodeTransport {
   }
 
   start(address: string, { nodes, shard, build, tables, ts, patienceMs, query }: FragmentRequest): FragmentStream {
-    const patience = Number.isFinite(patienceMs) ? BigInt(patienceMs) : 0n;
-    const request = { nodes: [...nodes], shard, build, tables: tables.map(BigInt), ts, patienceMs: patience, query };
+    const waitLimitMs = Number.isFinite(patienceMs) ? BigInt(patienceMs) : 0n;
+    const request = { nodes: [...nodes], shard, build, tables: tables.map(BigInt), ts, patienceMs: waitLimitMs, query };
     return partialResultStream(address, this.#client(address).run(request));
   }
 

@@ -8,8 +8,8 @@ import { MemoryEngine } from '../kv/memory-engine.ts';
 import { dataKey } from '../mvcc/keys.ts';
 import { encodeVersion, valueOfRecord } from '../mvcc/version.ts';
 import { LOCAL_RANGE } from '../raftstore/region.ts';
-import { openStandaloneStore, type StandaloneStore } from './lone-store.ts';
 import { stageReplacementStore } from './replacement.ts';
+import { openStandaloneStore, type StandaloneStore } from './standalone-store.ts';
 
 /** In a memory engine, this key holds an upper bound, in milliseconds, on all timestamps of the data. */
 const TIMESTAMP_FLOOR_KEY = '\x01timestamps' as Key;

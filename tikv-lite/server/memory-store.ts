@@ -17,8 +17,8 @@ import {
 import { PdError, type TimestampOracle, TimestampState } from '../../pd/index.ts';
 import { type ClusterView, NO_STATISTICS, type RegionStatus } from '../client/cluster-view.ts';
 import type { ChangeFeed } from '../feed/change-feed.ts';
-import { feedOfStandaloneStore } from '../feed/lone-feed.ts';
 import { RegionFeeds } from '../feed/region-feeds.ts';
+import { feedOfStandaloneStore } from '../feed/standalone-feed.ts';
 import type { KvReader, WriteOperation } from '../kv/kv-engine.ts';
 import type { MemoryEngine } from '../kv/memory-engine.ts';
 import { toKeyOperations } from '../kv/sorted-batch.ts';

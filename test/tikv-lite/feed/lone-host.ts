@@ -1,6 +1,6 @@
 import { keyOf, SeededRandom, TemporaryFiles, type Ts } from '../../../base/index.ts';
 import { type LocalStorage, openStandaloneStore, openStorage, type SplitLimits } from '../../../tikv-lite/index.ts';
-import type { StandaloneStore } from '../../../tikv-lite/server/lone-store.ts';
+import type { StandaloneStore } from '../../../tikv-lite/server/standalone-store.ts';
 import { type SimulatedMachine, SimulatedWorld } from '../../simulation/env/index.ts';
 import { CrashableEngine } from '../kv/crashable-engine.ts';
 

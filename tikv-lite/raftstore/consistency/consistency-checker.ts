@@ -107,8 +107,8 @@ export class ConsistencyChecker {
     const { length } = round.region.peers;
     const startMs = clock.monotonicMs();
     await withTimeout(timers, CONSISTENCY_CHECK_TIMEOUT_MS, round.waitForResponses(Math.ceil(length / 2)));
-    const patienceMs = MIN_STRAGGLER_HASH_WAIT_MS + MAX_RUNNING_HASHES * (clock.monotonicMs() - startMs);
-    await withTimeout(timers, Math.min(CONSISTENCY_CHECK_TIMEOUT_MS, patienceMs), round.waitForResponses(length));
+    const stragglerWaitMs = MIN_STRAGGLER_HASH_WAIT_MS + MAX_RUNNING_HASHES * (clock.monotonicMs() - startMs);
+    await withTimeout(timers, Math.min(CONSISTENCY_CHECK_TIMEOUT_MS, stragglerWaitMs), round.waitForResponses(length));
   }
 
   #reportVerdict(regionId: RegionId, { result, differing }: Verdict): void {

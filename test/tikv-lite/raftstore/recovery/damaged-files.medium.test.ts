@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { type Key, keyOf, SeededRandom, type Ts } from '../../../../base/index.ts';
-import type { StandaloneStore } from '../../../../tikv-lite/server/lone-store.ts';
+import type { StandaloneStore } from '../../../../tikv-lite/server/standalone-store.ts';
 import {
   type DirectoryImage,
   damagesOf,

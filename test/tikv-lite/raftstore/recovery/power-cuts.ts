@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { type Key, keyOf, realEnv, SeededRandom } from '../../../../base/index.ts';
 import { openStandaloneStore } from '../../../../tikv-lite/index.ts';
-import type { StandaloneStore } from '../../../../tikv-lite/server/lone-store.ts';
+import type { StandaloneStore } from '../../../../tikv-lite/server/standalone-store.ts';
 import { restoreImage, scratchDirectory } from '../../../support/file-damage.ts';
 import { canTrace, TracedDisk, traceProgram } from '../../../support/traced-disk.ts';
 

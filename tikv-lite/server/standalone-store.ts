@@ -16,7 +16,7 @@ import {
   verifyStandaloneDirectory,
 } from '../../pd/index.ts';
 import type { ChangeFeed } from '../feed/change-feed.ts';
-import { feedOfStandaloneStore } from '../feed/lone-feed.ts';
+import { feedOfStandaloneStore } from '../feed/standalone-feed.ts';
 import { type LockedDirectory, lockStoreDirectory, singleReplicaRegion } from '../raftstore/open-store.ts';
 import { DEFAULT_SPLIT_LIMITS, type SplitLimits } from '../raftstore/split-checker.ts';
 import { damagedStore } from '../raftstore/store-error.ts';

@@ -10,7 +10,7 @@ import {
   type SplitLimits,
 } from '../../../tikv-lite/index.ts';
 import { regionKeyOf } from '../../../tikv-lite/raftstore/region-keys.ts';
-import type { StandaloneStore } from '../../../tikv-lite/server/lone-store.ts';
+import type { StandaloneStore } from '../../../tikv-lite/server/standalone-store.ts';
 import { type SimulatedMachine, SimulatedWorld } from '../../simulation/env/index.ts';
 import { CrashableEngine } from '../kv/crashable-engine.ts';
 
