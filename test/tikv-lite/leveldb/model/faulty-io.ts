@@ -45,6 +45,7 @@ export class FaultyIo implements LevelIo {
   /** A second wrong read of a file would rightly count as damage. */
   readonly #misreadPaths = new Set<string>();
   #syncedWalBytes = new Map<string, number>();
+  #batchesBeforeCrash = Number.POSITIVE_INFINITY;
   #hasCrashed = false;
 
   constructor(directory: string, random: Random, onFault: (fault: Fault) => void) {
@@ -78,6 +79,7 @@ export class FaultyIo implements LevelIo {
           put: (key, value) => batch.put(key, value),
           delete: (key) => batch.delete(key),
           write: async ({ sync }) => {
+            if (this.#batchesBeforeCrash-- === 0) this.crash();
             await this.#call('batch', () => batch.write({ sync }));
             if (sync) this.#syncedWalBytes = this.#walSizes();
             await this.#call('after-batch', async () => {});
@@ -104,6 +106,10 @@ export class FaultyIo implements LevelIo {
   /** From now on, nothing reaches the files. Only closing works, and LevelDB then abandons its running compaction. */
   crash(): void {
     this.#hasCrashed = true;
+  }
+
+  crashAfterBatches(count: number): void {
+    this.#batchesBeforeCrash = count;
   }
 
   /** Cuts the newest WAL somewhere in its unsynced part, as a power cut does. LevelDB must be closed. */

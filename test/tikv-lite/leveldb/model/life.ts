@@ -24,6 +24,7 @@ export interface LifeOptions {
 
 const MAX_SNAPSHOTS = 4;
 const MAX_RUNNING_CALLS = 16;
+const MAX_WRITES_PER_BURST = 300;
 const MAX_LOCKS_PER_BATCH = 1000;
 /** Each attempt can only fail by using up one of the armed faults. */
 const MAX_RECOVERY_ATTEMPTS = FAULTS.length + 1;
@@ -77,9 +78,13 @@ export class Life {
 
   /** Closes the engine while calls are running, and returns the place whose writes must have been kept. */
   async end(how: 'close' | 'crash' | 'power cut'): Promise<Place> {
-    const { engine, io, history } = this.#options;
+    const { engine, io, history, random } = this.#options;
+    const isBusy = random.below(2) === 0;
+    if (isBusy) this.#writeBurst();
     if (how !== 'close') {
       this.#hasCrashed = true;
+      io.crashAfterBatches(random.below(4));
+      if (isBusy) await Promise.all(this.#running);
       io.crash();
     }
     await engine.close();
@@ -135,6 +140,13 @@ export class Life {
       if (isQueued) history.acknowledge(lastWrite, sync ? 'disk' : 'operating system');
     };
     this.#start(this.#succeeds(written));
+  }
+
+  /** Writes without yielding, so that several full batches wait for LevelDB. */
+  #writeBurst(): void {
+    const { workload, random, trace } = this.#options;
+    trace('burst');
+    for (let left = random.below(MAX_WRITES_PER_BURST); left > 0; left--) this.#write(workload.write());
   }
 
   #prewrite(): void {
