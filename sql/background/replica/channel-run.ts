@@ -25,7 +25,7 @@ import { Applier } from './applier.ts';
 import { ApplyFailure, isLockConflict, isTransient, sqlErrorOf } from './apply-failure.ts';
 import { ChannelFilter } from './channel-filter.ts';
 import { gtidText } from './channel-position.ts';
-import { isFatal, Receiver } from './receiver.ts';
+import { isDisplaced, isFatal, Receiver } from './receiver.ts';
 import { RelayLog } from './relay-log.ts';
 
 export interface RunningChannelOptions {
@@ -60,6 +60,7 @@ export class RunningChannel {
   /** The consecutive failures to connect, and the consecutive lock conflicts. */
   #failedConnectCount = 0;
   #lockConflictCount = 0;
+  #wasDisplaced = false;
   #connectionError: ChannelError | undefined;
   #saveError: ChannelError | undefined;
   #retriedError: ChannelError | undefined;
@@ -285,7 +286,11 @@ export class RunningChannel {
     const { SOURCE_USER: user, SOURCE_RETRY_COUNT: limit, SOURCE_CONNECT_RETRY: seconds } = this.#channel.source;
     const { logger } = this.#options;
     const fields = { ...this.#logFields, errno: failure.errno, reason: failure.message };
-    if (wasConnected && !isFatal(failure)) {
+    // The previous run may have requested its dump after this one, before it learned that it was fenced. That happens
+    // only once, while another replica with the same identity displaces this one again.
+    const mayBePreviousRun = isDisplaced(failure) && !this.#wasDisplaced;
+    this.#wasDisplaced ||= mayBePreviousRun;
+    if ((wasConnected && !isFatal(failure)) || mayBePreviousRun) {
       logger?.warn(fields, 'lost the connection to the replication source; will reconnect');
       return this.#sleep(RETRY_MS);
     }

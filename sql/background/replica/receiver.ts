@@ -1,6 +1,7 @@
 /** One connection to a channel's source: it logs in, requests the binlog, and decodes the events into a relay log. */
 
 import { type GtidSet, isTaggedSource, SqlError, sqlErrors } from '../../../engine/index.ts';
+import { DUPLICATE_REPLICA_MESSAGE } from '../../session/replication/binlog-reader.ts';
 import { heartbeatSeconds, type SourceSettings } from '../../session/replication/channels/source-settings.ts';
 import { requestBinlog, type SourceIdentity } from '../../session/replication/source/request-binlog.ts';
 import {
@@ -26,6 +27,11 @@ const FIRST_REPLICA_SIDE_ERRNO = 13_114;
 /** Returns whether connecting again cannot help. */
 export function isFatal({ errno }: SqlError): boolean {
   return errno >= FIRST_REPLICA_SIDE_ERRNO;
+}
+
+/** Returns whether the source has ended the dump for another one of the same replica. Older sources say "slave". */
+export function isDisplaced({ message }: SqlError): boolean {
+  return message.replaceAll('slave', 'replica').includes(DUPLICATE_REPLICA_MESSAGE);
 }
 
 export class Receiver {

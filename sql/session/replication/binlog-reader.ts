@@ -14,7 +14,7 @@ const ROTATE_EVENT_TYPE = 4;
 const ROTATE_FILE_NAME_OFFSET = HEADER_BYTES + 8;
 const CHECKSUM_BYTES = 4;
 
-const DUPLICATE_REPLICA_MESSAGE =
+export const DUPLICATE_REPLICA_MESSAGE =
   'A replica with the same server_uuid/server_id as this replica has connected to the source';
 
 export class BinlogDumpReader implements DumpClient {

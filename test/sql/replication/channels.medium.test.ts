@@ -4,9 +4,14 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { after, beforeEach, test } from 'node:test';
+import { realEnv } from '../../../base/index.ts';
 import { EVENT, SourceDecoder } from '../../../binlog/index.ts';
 import { openInternalSession } from '../../../sql/session/dispatch/internal-session.ts';
 import { editChannel, withNewFencingEpoch } from '../../../sql/session/replication/channels/channel-records.ts';
+import { DEFAULT_SOURCE } from '../../../sql/session/replication/channels/source-settings.ts';
+import { requestBinlog } from '../../../sql/session/replication/source/request-binlog.ts';
+import { SourceConnection } from '../../../sql/session/replication/source/source-connection.ts';
+import { logIn } from '../../../sql/session/replication/source/source-login.ts';
 import { openLoggedServer } from '../../binlog/statements/logged-server.ts';
 import { eventually, firstRow, linesOf, REPLICA_ACCOUNT, ReplicaPair } from '../../ecosystem/sources/replica-pair.ts';
 import { startSqlServer } from '../session/sql-server.ts';
@@ -305,6 +310,31 @@ test('a replication applier cannot commit after another SQL server has taken ove
   assert.deepEqual((await blocker.query('SELECT u FROM t WHERE id = 1 FOR UPDATE'))[0], [{ u: 1 }]);
   await pair.onReplica('START REPLICA');
   await pair.verify(database);
+});
+
+test('a receiver reconnects once after a late dump of its own identity has displaced it', async () => {
+  const { uuid } = await firstRow(pair.replica, 'SELECT @@server_uuid AS uuid');
+  const displace = async () => {
+    const late = new SourceConnection(realEnv, {
+      host: '127.0.0.1',
+      port: source.port,
+      timeoutMs: 60_000,
+      maxPacketBytes: 2 ** 20,
+    });
+    await late.connect();
+    const sourceVersion = await logIn(late, realEnv.disk, { ...DEFAULT_SOURCE, SOURCE_USER: 'root' });
+    const { file, position } = await pair.sourceEnd();
+    const replica = { serverId: 2, uuid: String(uuid), port: 0 };
+    await requestBinlog(late, { sourceVersion, replica, heartbeatSeconds: 30, from: { file, position } });
+    await late.read();
+    late.close();
+  };
+  await displace();
+  await insert(1);
+  await pair.verify(database);
+  await displace();
+  await eventually('the receiver stops', async () => (await pair.status())['Replica_IO_Running'] === 'No');
+  assert.match(String((await pair.status())['Last_IO_Error']), /same server_uuid/);
 });
 
 test('a binlog event corrupted in transit stops the receiver, and a silent source causes a reconnect', async () => {
