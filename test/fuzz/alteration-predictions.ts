@@ -200,6 +200,15 @@ export async function* predictAlteration(mysql: Server, sql: string, definition:
     yield { kind, sql: lenient, answer: answer.error === undefined ? await copy.fill(lenient, warned) : answer };
   }
 
+  // As in INSERT, a fraction of a second without a date is out of range, like a negative number.
+  const dated = [...changes.matchAll(/(\S+) (DATETIME\S*(?: NOT)?(?: NULL)?|SET) DEFAULT 0\.\d+/g)].find(
+    ([, column = '', type]) => type !== 'SET' || declaredType(definition, column)?.startsWith('DATETIME') === true,
+  )?.[0];
+  if (dated !== undefined) {
+    const negative = changes.replace(dated, dated.replace(/\S+$/, '-1'));
+    yield { kind: 'alter-as-insert', sql: negative, answer: await copy.alterEmpty(negative) };
+  }
+
   const withoutChecks = definition.replace(/,\n {2}CONSTRAINT .*?(?=,?\n)/g, '');
   for (const change of changes.split(/, (?=(?:MODIFY|CHANGE|ADD|DROP|ALTER) )/)) {
     const alone = await copy.alterEmpty(change, withoutChecks);

@@ -26,7 +26,10 @@ export interface Subexpression extends Composite {
   readonly source: string;
   readonly ours: Answer;
   readonly theirs: Answer;
-  /** The answers for each row alone, if it is the first to fail, since the first error hides those of later rows. */
+  /**
+   * If it is the first to fail, the answers for each row alone, since the first error hides those of later rows. If a
+   * table is empty, the answer for a row of NULLs, which shows the errors that do not depend on a row.
+   */
   readonly singleRows?: readonly Answers[];
 }
 
@@ -107,6 +110,11 @@ export function probeOf({ source }: Pick<Subexpression, 'source'>, sql: string):
   return `SELECT ${sql} AS v${source}`;
 }
 
+function withNullRow(source: string): string {
+  const tables = source.replace(/^ FROM | ORDER BY .*/g, '').split(', ');
+  return ` FROM (SELECT 1) one${tables.map((table) => ` LEFT JOIN ${table} ON FALSE`).join('')}`;
+}
+
 export interface Analysis extends Composite {
   /** Operands precede the expressions that contain them. */
   readonly subexpressions: readonly Subexpression[];
@@ -155,6 +163,7 @@ class Analyzer {
     const own = aliasesIn(sql);
     const source = this.#sourceOf([...named].filter((alias) => !own.has(alias)));
     const { ours, theirs } = await this.#ask(probeOf({ source }, sql));
+    const hasNoRows = theirs.error === undefined && theirs.rows.length === 0 && composite.operands.length > 0;
     const isFirstToFail = theirs.error !== undefined && composite.operands.every((one) => !one.theirs.error);
     const [, alias, column] = /^(\w+)\.([a-z][\w\p{L}]*)$/u.exec(sql) ?? [];
     const declared = alias && column && declaredType(this.#definitions.get(this.#tableOf(alias)) ?? '', column);
@@ -169,6 +178,7 @@ class Analyzer {
       ours,
       theirs,
       ...(isFirstToFail && { singleRows: await this.#askForEachRow(sql, source) }),
+      ...(hasNoRows && { singleRows: [await this.#ask(probeOf({ source: withNullRow(source) }, sql))] }),
     };
     this.found.set(sql, subexpression);
     return subexpression;
