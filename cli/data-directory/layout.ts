@@ -192,14 +192,19 @@ export async function finishBinlogMove(disk: Disk, { data, binlog }: Directories
 }
 
 /**
- * Deletes the files of a local node whose store PD has removed. The statement logs stay, because they may be an audit
- * trail. STORE goes last, so that an interrupted call can be repeated.
+ * Deletes the files of a local node whose store PD has removed, or has never known. The statement logs stay, because they
+ * may be an audit trail. The store's identity goes last, so that an interrupted call can be repeated. Data without an
+ * identity is left alone, because nothing says that it has been moved.
  */
 export async function eraseLocalNode(disk: Disk, directory: string): Promise<void> {
+  const identities = ['JOIN', 'STORE'];
   const names = await listFileNames(disk, directory);
+  const isIdentified = identities.some((name) => names.includes(name));
   if (names.length === 0) return disk.remove(directory);
-  for (const name of names) if (name !== 'STORE' && name !== STATEMENT_LOGS) await disk.remove(join(directory, name));
+  if (!isIdentified && (names.includes('kv') || names.includes('raft'))) return;
+  for (const name of names)
+    if (![...identities, STATEMENT_LOGS].includes(name)) await disk.remove(join(directory, name));
   await disk.syncDirectory(directory);
-  await removeMarker(disk, directory, 'STORE');
+  for (const name of identities) await removeMarker(disk, directory, name);
   if ((await listFileNames(disk, join(directory, STATEMENT_LOGS))).length === 0) await disk.remove(directory);
 }

@@ -7,7 +7,16 @@
  * and first cancels the removals that are still under way. The process can therefore be killed at any step.
  */
 
-import { ConfigError, defined, MINUTE_MS, pause, realEnv, type StoreId, withResource } from '../../base/index.ts';
+import {
+  ConfigError,
+  defined,
+  MINUTE_MS,
+  pause,
+  realEnv,
+  recoverWith,
+  type StoreId,
+  withResource,
+} from '../../base/index.ts';
 import { PdError, type StoreResponse } from '../../pd/index.ts';
 import type { GrpcPdClient } from '../../pd/rpc/index.ts';
 import { readStoreIdentity } from '../../tikv-lite/index.ts';
@@ -31,6 +40,12 @@ async function storeIdOf({ layout }: LocalNodePlan): Promise<StoreId | undefined
   return (await readStoreIdentity(realEnv.disk, layout.directory))?.storeId;
 }
 
+/** A removed store shuts itself down if it still has the remains of a replica. */
+async function isRemoved(pd: GrpcPdClient, plan: LocalNodePlan): Promise<boolean> {
+  const storeId = await storeIdOf(plan);
+  return (await pd.ask({ kind: 'stores' })).some((store) => store.storeId === storeId && store.state === 'tombstone');
+}
+
 /** Returns false if it is too late, because the store has been removed. */
 async function cancelRemoval(pd: GrpcPdClient, storeId: StoreId): Promise<boolean> {
   try {
@@ -45,17 +60,25 @@ async function cancelRemoval(pd: GrpcPdClient, storeId: StoreId): Promise<boolea
   }
 }
 
+/** Rejects with ConfigError if a folder lacks its store, but PD has a store that no folder holds. */
+async function refuseMissingStores(pd: GrpcPdClient, plans: readonly LocalNodePlan[]): Promise<void> {
+  const storeIds = await Promise.all(plans.map(storeIdOf));
+  const others = (await pd.getAllStores()).filter(({ storeId }) => !storeIds.includes(storeId));
+  for (const { config, layout, isInCluster } of plans.filter((_, at) => storeIds[at] === undefined)) {
+    const missing = others.find(({ address }) => !isInCluster || address === nodeAddress(config));
+    if (missing === undefined) continue;
+    const remedy = isInCluster ? `\`shoal ctl node remove ${missing.address}\`` : '`shoal recover`';
+    throw new ConfigError(
+      `${layout.directory}, which held store ${missing.storeId}, is missing: put it back, or run ${remedy}`,
+    );
+  }
+}
+
 /** Returns whether the node has a store, after erasing one that an earlier attempt has emptied. */
 async function settleEarlierAttempt(pd: GrpcPdClient, plan: LocalNodePlan): Promise<boolean> {
   const storeId = await storeIdOf(plan);
   if (storeId !== undefined && (await cancelRemoval(pd, storeId))) return true;
-  const { directory } = plan.layout;
-  const stranded = (await pd.getAllStores()).find(({ address }) => address === nodeAddress(plan.config));
-  if (storeId === undefined && stranded !== undefined)
-    throw new ConfigError(
-      `${directory}, which held store ${stranded.storeId}, is missing: put it back, or run \`shoal recover\``,
-    );
-  await eraseLocalNode(realEnv.disk, directory);
+  await eraseLocalNode(realEnv.disk, plan.layout.directory);
   return false;
 }
 
@@ -115,11 +138,13 @@ export async function drainNodes(server: PlannedServer, group: NodeGroup, say: S
   const endpoints = await first.open([]);
   const keptNodes = Math.min(topology.nodes, former.nodes);
   const stores = Math.min(topology.stores, keptNodes);
-  await writeTopology(realEnv.disk, directory, { ...former, stores, keptNodes, isDraining: true });
   await withPd(config, endpoints, async (pd) => {
+    await refuseMissingStores(pd, drainPlans);
+    await writeTopology(realEnv.disk, directory, { ...former, stores, keptNodes, isDraining: true });
     const others: NodeProcess[] = [];
     for (const plan of drainPlans.slice(1))
-      if (await settleEarlierAttempt(pd, plan)) others.push(group.spawn(plan, describeLocalStore));
+      if (await settleEarlierAttempt(pd, plan))
+        others.push(group.spawn(plan, describeLocalStore, () => isRemoved(pd, plan).catch(recoverWith(() => false))));
     await Promise.all(others.map((node) => node.open(endpoints)));
     await Promise.all([first, ...others].map((node) => node.proceed()));
     const leaving = drainPlans.slice(keptNodes).filter((plan) => others.some((node) => node.plan === plan));

@@ -19,15 +19,21 @@ export class NodeGroup {
   /** Is aborted by `stopServing`. */
   readonly stopping = this.#stop.signal;
 
-  /** The process loads its code, and then waits for `NodeProcess.open`. Throws if the group is stopping. */
+  /**
+   * The process loads its code, and then waits for `NodeProcess.open`. If it ends, `mayEnd` says whether the others can do
+   * without it. Throws if the group is stopping.
+   */
   spawn(
     plan: LocalNodePlan,
     describe: (plan: LocalNodePlan, endpoints: readonly string[]) => ProcessDescription,
+    mayEnd: () => Promise<boolean> = async () => false,
   ): NodeProcess {
     this.stopping.throwIfAborted();
     const node = new NodeProcess(this.#supervisor, plan, (endpoints) => describe(plan, endpoints));
     this.#nodes.push(node);
-    void node.stoppedServing.then(this.#failure.resolve);
+    void node.stoppedServing.then(async (failure) => {
+      if (!this.stopping.aborted && !(await mayEnd())) this.#failure.resolve(failure);
+    });
     return node;
   }
 

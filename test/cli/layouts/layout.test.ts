@@ -76,3 +76,9 @@ test('erasing a local node keeps only its statement logs', async () => {
   for (const name of ['a', 'b', 'b']) await eraseLocalNode(disk, `/d/${name}`);
   assert.deepEqual([await disk.list('/d'), await disk.list('/d/a')], [['a'], ['log']]);
 });
+
+test('data without the identity of a store is never erased', async () => {
+  const disk = await diskWith({ 'damaged/kv/1': '', 'joining/kv/1': '', 'joining/JOIN': '' });
+  for (const name of ['damaged', 'joining']) await eraseLocalNode(disk, `/d/${name}`);
+  assert.deepEqual([await disk.list('/d'), await disk.list('/d/damaged/kv')], [['damaged'], ['1']]);
+});

@@ -1,6 +1,6 @@
 /**
  * `node dist/test/cli/layouts/record-layouts.js COMMIT CHECKOUT`: writes a data directory of each layout into the folder
- * `COMMIT`, with the version that is built in CHECKOUT. Each has the table of `CONTENTS`.
+ * `COMMIT`, with the version that is built in CHECKOUT. Each has the table of `fillTable`.
  */
 
 import assert from 'node:assert/strict';
@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { packDirectory } from '../../support/packed-directory.ts';
 import { eventually } from '../../upgrade/followers.ts';
 import { Site } from '../node/node-sites.ts';
-import { FIXTURES, fillTable, RECORDED_PORT, spreadRegions } from './stored-layouts.ts';
+import { FIXTURES, fillTable, RECORDED_PORT, spreadRegions, startSeparateRoles } from './stored-layouts.ts';
 
 const [commit = '', checkout] = process.argv.slice(2);
 if (checkout === undefined) throw new Error('usage: record-layouts.js COMMIT CHECKOUT');
@@ -50,6 +50,15 @@ async function recordSurvivor(name: string, flags: readonly string[]): Promise<v
   await Promise.all(others.map((other) => other.end()));
 }
 
+async function recordSeparateRoles(name: string): Promise<void> {
+  const site = siteOf(name);
+  const stop = await startSeparateRoles(site, checkout);
+  await fillTable(site);
+  await stop();
+  await save(name, site);
+}
+
+await recordSeparateRoles('separate-roles');
 await recordServer('single-server', []);
 await recordServer('cores', ['--cores', '2']);
 await recordSurvivor('node', []);

@@ -6,7 +6,7 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { Run, type Site } from '../node/node-sites.ts';
-import { assertIntact, IDS, openFixture } from './stored-layouts.ts';
+import { assertIntact, IDS, openFixture, startSeparateRoles } from './stored-layouts.ts';
 
 function recover(site: Site, ...flags: readonly string[]): Run {
   const place = ['--data-dir', site.directory, '--sql-port', `${site.sqlPort}`];
@@ -42,7 +42,7 @@ test('local nodes keep their binlog in log/, and continue after the loss of a fo
   await site.server(['--cores', '1']).fails(/store-2, which held store \d+, is missing/);
   await recover(site).fails(/To remove permanently: store.*nothing was changed/s);
   await recover(site, '--yes').succeeds();
-  await site.server(['--cores', '2']).ready();
+  await site.server().ready();
   await site.column('INSERT INTO d.t VALUES (300)');
   assert.deepEqual(await site.column('SELECT id FROM d.t'), [IDS[0], 300]);
 });
@@ -60,3 +60,10 @@ for (const [name, binlog] of [
     assert.deepEqual(await site.column('SHOW BINARY LOGS'), ['binlog.000001', 'binlog.010001']);
     assert.deepEqual(binlogFolders(site), [binlog]);
   });
+
+test('the directories of separate roles open, and are left to `shoal ctl recover`', async (context) => {
+  const site = await openFixture(context, 'separate-roles');
+  await new Run(['recover', '--data-dir', join(site.directory, 'store')]).fails(/use `shoal ctl recover`/);
+  const stop = await startSeparateRoles(site);
+  await assertIntact(site).finally(stop);
+});

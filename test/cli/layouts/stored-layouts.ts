@@ -34,7 +34,9 @@ export async function spreadRegions(
   await ctl('scheduler', 'pause', 'balance-region');
   const stores = JSON.parse(await ctl('stores')) as readonly StoreResponse[];
   const isLocal = ({ address }: StoreResponse): boolean => Number(address.split(':')[1]) < site.sqlPort + 100;
-  const [first, second] = stores.filter(isLocal).map(({ storeId }) => storeId);
+  const [first, second] = stores
+    .filter((store) => store.state !== 'tombstone' && isLocal(store))
+    .map(({ storeId }) => storeId);
   await eventually(async () => {
     for (const { regionId, endKey, peers } of JSON.parse(await ctl('regions')) as readonly RegionResponse[]) {
       const [from, to] = endKey === '' ? [first, second] : [second, first];
@@ -43,6 +45,27 @@ export async function spreadRegions(
       assert.fail(`region ${regionId} has not moved yet`);
     }
   });
+}
+
+/** Runs each role on a folder of the site's directory. Returns a function that stops them. */
+export async function startSeparateRoles(site: Site, checkout?: string): Promise<() => Promise<void>> {
+  const addressAt = (offset: number): string => `127.0.0.1:${site.sqlPort + offset}`;
+  const pd = ['--pd', addressAt(10)];
+  const commands = {
+    pd: ['--addr', addressAt(10)],
+    store: ['--addr', addressAt(20), ...pd],
+    binlog: ['--addr', addressAt(40), ...pd],
+    sql: ['--sql-port', `${site.sqlPort}`, ...pd],
+  };
+  const runs: Run[] = [];
+  for (const [name, flags] of Object.entries(commands)) {
+    const run = site.role(name, [...flags, '--data-dir', join(site.directory, name)], checkout);
+    runs.unshift(run);
+    await run.ready();
+  }
+  return async () => {
+    for (const run of runs) await run.end('SIGTERM');
+  };
 }
 
 /** Only the first ports of a process are consecutive, so its tests run one after the other on the same ones. */
@@ -54,7 +77,7 @@ export async function openFixture(context: TestContext, name: string): Promise<S
   const [port = 0] = await ports;
   const site = new Site(await unpackDirectory(join(FIXTURES, '9bf300b7f', name)), [port + 30, port, 0]);
   context.after(async () => {
-    await site.end('SIGTERM');
+    for (const run of site.runs.toReversed()) await run.end('SIGTERM');
     for (const { output } of site.runs) process.stderr.write(output);
     await rm(site.directory, { recursive: true, force: true });
   });
@@ -71,4 +94,13 @@ export async function assertIntact(site: Site): Promise<void> {
   const events = await query(site.url, "SHOW BINLOG EVENTS IN 'binlog.000001'");
   assert.ok(commits >= 5, String(gtids));
   assert.match(JSON.stringify(events), /CREATE DATABASE/);
+}
+
+/** Starts the server, checks its data, and returns its number of stores. */
+export async function storesAfterStart(site: Site, ...flags: readonly string[]): Promise<number> {
+  await site.server(flags).ready();
+  await assertIntact(site);
+  const stores = await site.column("SELECT 1 FROM information_schema.tikv_store_status WHERE store_state_name = 'Up'");
+  assert.equal(await site.end('SIGTERM'), 0);
+  return stores.length;
 }

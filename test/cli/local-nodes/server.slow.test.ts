@@ -107,7 +107,7 @@ test('a directory of --stores from 0.15.0 keeps its data, ports and binlog, and 
   await eventually(async () => assert.ok((await featureVersion()) > 26));
 });
 
-test('a server with --cores grows into a cluster that survives its loss', async (context) => {
+test('a server with --cores grows into a cluster, in which a machine gives up a core and another is lost', async (context) => {
   const [a, b, c] = await Promise.all([
     LocalServer.create(context, PORT),
     LocalServer.create(context, PORT + 100),
@@ -128,6 +128,10 @@ test('a server with --cores grows into a cluster that survives its loss', async 
     assert.deepEqual(await c.column(machinesOfVoters), ['0,1,2']);
     for (const type of ['pd', 'binlog']) assert.deepEqual(await instancesOf(c, type), [a, b, c].map(address));
   });
+  await b.restart('--addr', address(b), '--cores', '1');
+  assert.equal(existsSync(join(b.directory, 'store-2')), false);
+  await b.restart('--addr', address(b));
+  await eventually(async () => assert.deepEqual(await c.column(machinesOfVoters), ['0,1,2']));
   await a.stop();
   assert.deepEqual(await b.column('INSERT INTO d.t VALUES (3)', IDS), [1, 2, 3]);
   assert.equal(await b.executedGtids(), gtids.replace(/3$/, '4'));
