@@ -8,6 +8,7 @@
  */
 
 import {
+  assert,
   groupBy,
   type Key,
   LruCache,
@@ -248,6 +249,7 @@ export class LockResolver {
   }
 
   #cacheDecision(startTs: Ts, commitTs: Ts): void {
+    assert(commitTs === NO_TS || commitTs > startTs, 'a transaction commits after it has started');
     this.#preparedTransactionLocks.delete(startTs);
     this.#decisionCache.set(startTs, commitTs);
   }

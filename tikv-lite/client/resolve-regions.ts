@@ -1,6 +1,6 @@
 /** The second phase of a large or prepared transaction: one ResolveLock request without keys for each of its regions. */
 
-import type { Key, KeyRange } from '../../base/index.ts';
+import { assert, type Key, type KeyRange, NO_TS } from '../../base/index.ts';
 import { endOf, rangeContains } from '../kv/key-tree.ts';
 import type { TransactionOutcome } from '../mvcc/commands/resolve-lock.ts';
 import type { RegionService } from '../txn/region-service.ts';
@@ -15,6 +15,10 @@ export async function resolveLocksIn(
   ranges: readonly KeyRange[],
   outcome: TransactionOutcome,
 ): Promise<void> {
+  assert(
+    outcome.commitTs === NO_TS || outcome.commitTs > outcome.startTs,
+    'a transaction commits after it has started',
+  );
   const backOff = newBackOff(context, MAX_COMMIT_BACK_OFF_MS);
   const width = context.traits.parallelResolves;
   for (let left = ranges; left.length > 0; ) {

@@ -6,7 +6,15 @@
  * async commit, or after the commit of the primary key.
  */
 
-import { assertNever, defined, isPromise, type KvPair, type ValueOrPromise, yieldNow } from '../../../base/index.ts';
+import {
+  assert,
+  assertNever,
+  defined,
+  isPromise,
+  type KvPair,
+  type ValueOrPromise,
+  yieldNow,
+} from '../../../base/index.ts';
 import type { Mutation } from '../../mvcc/commands/prewrite.ts';
 import type { RangeRead } from '../../mvcc/range-lock.ts';
 import type { RegionService } from '../../txn/region-service.ts';
@@ -124,7 +132,10 @@ function factsOf(state: CommitState, isInOneRegion: boolean, prewritesValidate: 
   let keyBytes = 0;
   let hasOnlyPuts = true;
   if (small !== undefined) {
-    for (const { key, op } of small) {
+    for (let at = 0; at < small.length; at++) {
+      const { key, op } = small[at]!;
+      // The regions are found from the first key and the last.
+      assert(at === 0 || small[at - 1]!.key < key, 'the keys of the mutations ascend');
       keyBytes += key.length;
       hasOnlyPuts &&= op === 'put' || op === 'insert';
     }

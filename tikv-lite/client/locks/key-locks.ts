@@ -74,7 +74,7 @@ export interface LockOwner {
 export interface LockOperation {
   readonly keys: readonly Key[];
   readonly options: LockOptions;
-  readonly patience: WaitLimit;
+  readonly waitLimit: WaitLimit;
   readonly locked: Key[];
   readonly values: Map<Key, Uint8Array>;
   /** Set for shared locks if there are `SharedKeyLocks`. It collects the keys that other readers hold, with the for_update_ts of their locks. */
@@ -150,7 +150,7 @@ export class KeyLocks implements LockPrefetcher {
     const locking: LockOperation = {
       keys,
       options,
-      patience: this.#waiter.waitLimit(options.waitTimeoutMs, options.skipLocked ? options.forUpdateTs : undefined),
+      waitLimit: this.#waiter.waitLimit(options.waitTimeoutMs, options.skipLocked ? options.forUpdateTs : undefined),
       locked: [],
       values: options.returnValues === true ? new Map() : (NO_VALUES as Map<Key, Uint8Array>),
       readers: options.isShared === true && this.#shared !== undefined ? new Map() : undefined,
@@ -364,7 +364,7 @@ export class KeyLocks implements LockPrefetcher {
     let probes = options.failsIfChanged === true || this.#shared?.passesReaders(locking) === true;
     const reply = this.#waiter.request<Extract<PessimisticLockReply, { kind: 'locked' }>>({
       key,
-      patience: locking.patience,
+      waitLimit: locking.waitLimit,
       send: (region, waitMs, keepsPlace) => {
         attached = options.intentsFor && this.#owner.intentsToAttach(region, key, options);
         const sent = region.pessimisticLock(this.#lockRequest(key, locking, keepsPlace, attached), probes ? 0 : waitMs);
@@ -509,7 +509,7 @@ export class KeyLocks implements LockPrefetcher {
     const locking: LockOperation = {
       keys,
       options,
-      patience: this.#waiter.waitLimit(0),
+      waitLimit: this.#waiter.waitLimit(0),
       locked: [],
       values: new Map(),
     };

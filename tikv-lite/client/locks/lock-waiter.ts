@@ -31,7 +31,7 @@ export interface WaitLimit {
 export interface LockRequest<Reply> {
   /** The request goes to the region of this key. */
   readonly key: Key;
-  readonly patience: WaitLimit;
+  readonly waitLimit: WaitLimit;
   /** `keepsPlace` promises another request if this one times out. */
   send(region: RegionService, waitMs: number, keepsPlace: boolean): ValueOrPromise<Reply | Failed>;
   /** Returns what the transaction wants of a key on which the request is blocked. */
@@ -80,7 +80,7 @@ export class LockWaiter {
     if (isPromise(region)) return this.#retryLockRequest(request, undefined);
     let reply: ValueOrPromise<Reply | Failed>;
     try {
-      reply = this.#send(request, region, this.#waitPerAttemptMs(request.patience));
+      reply = this.#send(request, region, this.#waitPerAttemptMs(request.waitLimit));
     } catch (error) {
       if (!isRetryable(error)) throw regionFailure(error);
       return this.#retryLockRequest(request, undefined);
@@ -100,8 +100,8 @@ export class LockWaiter {
     first: { readonly region: RegionService; readonly reply: ValueOrPromise<Reply | Failed> } | undefined,
   ): Promise<Reply | Failed | undefined> {
     const { clock, router, resolver, traits } = this.#context;
-    const { patience } = request;
-    const { skipsAt } = patience;
+    const { waitLimit } = request;
+    const { skipsAt } = waitLimit;
     const backOff = newBackOff(this.#context);
     let isLeaving = false;
     let isResolving = false;
@@ -112,7 +112,7 @@ export class LockWaiter {
         const sentMs = clock.monotonicMs();
         let reply: Reply | Failed;
         try {
-          reply = await (sent?.reply ?? this.#send(request, region, isLeaving ? 0 : this.#waitPerAttemptMs(patience)));
+          reply = await (sent?.reply ?? this.#send(request, region, isLeaving ? 0 : this.#waitPerAttemptMs(waitLimit)));
         } catch (error) {
           if (!isRetryable(error)) throw regionFailure(error);
           if (requestMayHaveExecuted(error)) request.mayHold?.();
@@ -130,7 +130,7 @@ export class LockWaiter {
         if (isLeaving) continue;
         this.checkInterrupted?.();
         if (skipsAt !== undefined && (attempt > 0 || isUnexpiredPessimisticLock(blocked, skipsAt))) return undefined;
-        if (blocked.kind === 'key-is-locked' && !traits.remembersWaiters && this.#waitPerAttemptMs(patience) > 0) {
+        if (blocked.kind === 'key-is-locked' && !traits.remembersWaiters && this.#waitPerAttemptMs(waitLimit) > 0) {
           // TiKV forgets a waiter between two requests. Another could overtake it then, or close a cycle and leave it to be
           // the victim. So the holder is checked during the next request, which ends if the lock is resolved.
           if (isResolving) continue;
@@ -146,15 +146,15 @@ export class LockWaiter {
           continue;
         }
         if (skipsAt !== undefined) return undefined;
-        if (patience.deadlineMs === undefined)
+        if (waitLimit.deadlineMs === undefined)
           throw new TransactionError('lock-not-available', 'another transaction holds the lock', key);
-        if (this.#waitMs(patience) <= 0 && !this.#keepsQueuePosition)
+        if (this.#waitMs(waitLimit) <= 0 && !this.#keepsQueuePosition)
           throw new TransactionError('lock-wait-timeout', 'another transaction held the lock too long', key);
         if (this.beforeWait !== undefined) await this.beforeWait();
       }
     } finally {
       this.state = undefined;
-      if (waitStartMs !== undefined && patience.deadlineMs !== undefined)
+      if (waitStartMs !== undefined && waitLimit.deadlineMs !== undefined)
         this.#onLockWait?.(clock.monotonicMs() - waitStartMs);
     }
   }
@@ -183,9 +183,9 @@ export class LockWaiter {
   }
 
   /** Splits an interruptible wait into short waits. */
-  #waitPerAttemptMs(patience: WaitLimit): number {
+  #waitPerAttemptMs(waitLimit: WaitLimit): number {
     if (this.beforeWait !== undefined) return 0;
-    const leftMs = Math.max(0, this.#waitMs(patience));
+    const leftMs = Math.max(0, this.#waitMs(waitLimit));
     if (this.checkInterrupted === undefined) return leftMs;
     return Math.min(
       leftMs,

@@ -26,7 +26,7 @@ export interface RangeLocks
   /** Throws TransactionError if the transaction has lost its pessimistic lock on one of these keys of a region. */
   validateKeyLocks(region: RegionService, keys: readonly Key[]): Promise<void>;
   /** Makes locking reads of other transactions wait for keys that were written without a lock. It may reorder `keys`. */
-  announceWrites(keys: Key[], patience: WaitLimit): ValueOrPromise<void>;
+  announceWrites(keys: Key[], waitLimit: WaitLimit): ValueOrPromise<void>;
 }
 
 /** What exists only where the stores hold the locks. */
@@ -34,7 +34,7 @@ interface LocksInStores {
   /** The feature 'combined-range-requests' is in use. */
   readonly combinesRequests: boolean;
   /** Registers write intents for keys in ascending order. */
-  registerWriteIntents(keys: readonly Key[], patience: WaitLimit): ValueOrPromise<void>;
+  registerWriteIntents(keys: readonly Key[], waitLimit: WaitLimit): ValueOrPromise<void>;
   /** Returns the leading intents that a request to `target` can carry, and records their regions for the release. */
   attachIntents(target: RegionService, intents: AttachedIntents): AttachedIntents | undefined;
   /** Records the intents that the reply to a row lock has confirmed. */

@@ -108,7 +108,7 @@ export class StoreRangeLocks implements RangeLocks {
   #lockRemainingRanges(
     locks: readonly RangeLock[],
     options: RangeLockOptions,
-    patience: WaitLimit,
+    waitLimit: WaitLimit,
     sinceTs: Ts,
   ): ValueOrPromise<Ts | undefined> {
     const { readTs, isInstant = false } = options;
@@ -116,7 +116,7 @@ export class StoreRangeLocks implements RangeLocks {
     if (first === undefined) return sinceTs > readTs ? sinceTs : undefined;
     let batch = locks;
     let rest: readonly RangeLock[] = NONE;
-    const reply = this.#sendLockRequest(first.range.start, patience, ({ range: region }) => {
+    const reply = this.#sendLockRequest(first.range.start, waitLimit, ({ range: region }) => {
       // The router of a single process may return a region that ends before the key, while a split is applied.
       [batch, rest] = rangeContains(region, first.range.start) ? splitAtRegion(locks, region) : [locks, NONE];
       return { locks: batch, intents: NONE, readTs: isInstant && !options.reportsChanges ? NO_TS : readTs, isInstant };
@@ -126,25 +126,25 @@ export class StoreRangeLocks implements RangeLocks {
     );
     return chain(unchangedSince, (ts) => {
       if (!isInstant) for (const lock of batch) this.held.add(lock, ts);
-      return this.#lockRemainingRanges(rest, options, patience, ts > sinceTs ? ts : sinceTs);
+      return this.#lockRemainingRanges(rest, options, waitLimit, ts > sinceTs ? ts : sinceTs);
     });
   }
 
-  announceWrites(keys: Key[], patience: WaitLimit): ValueOrPromise<void> {
-    return this.registerWriteIntents(this.#withoutEarlyIntents(keys.sort()), patience);
+  announceWrites(keys: Key[], waitLimit: WaitLimit): ValueOrPromise<void> {
+    return this.registerWriteIntents(this.#withoutEarlyIntents(keys.sort()), waitLimit);
   }
 
-  registerWriteIntents(keys: readonly Key[], patience: WaitLimit): ValueOrPromise<void> {
+  registerWriteIntents(keys: readonly Key[], waitLimit: WaitLimit): ValueOrPromise<void> {
     const [first] = keys;
     if (first === undefined) return undefined;
     let count = 0;
-    const reply = this.#sendLockRequest(first, patience, (region) => {
+    const reply = this.#sendLockRequest(first, waitLimit, (region) => {
       for (count = 1; count < MAX_BATCH_INTENTS && count < keys.length && keys[count]! < endOf(region.range); ) count++;
       const attached = count < keys.length ? this.attachIntents(region, { keys: keys.slice(count) }) : undefined;
       return { locks: NONE, intents: keys.slice(0, count), readTs: NO_TS, isInstant: false, attached };
     });
     return chain(reply, ({ attachedCount = 0 }) =>
-      this.registerWriteIntents(keys.slice(count + attachedCount), patience),
+      this.registerWriteIntents(keys.slice(count + attachedCount), waitLimit),
     );
   }
 
@@ -178,7 +178,7 @@ export class StoreRangeLocks implements RangeLocks {
   /** Sends what `partIn` selects for the region of `key` until it is granted. */
   #sendLockRequest(
     key: Key,
-    patience: WaitLimit,
+    waitLimit: WaitLimit,
     partIn: (region: RegionService) => Omit<RangeLockRequest, 'startTs' | 'expires'>,
   ): ValueOrPromise<Omit<GrantedReply, 'kind'>> {
     const { context, transaction, waiter } = this.#owner;
@@ -186,7 +186,7 @@ export class StoreRangeLocks implements RangeLocks {
     let attempts = 0;
     const reply = waiter.request<GrantedReply>({
       key,
-      patience,
+      waitLimit,
       send: (region, waitMs, keepsPlace) => {
         attempts++;
         sent = { startTs: transaction.startTs, expires: context.traits.mayLoseLocks, keepsPlace, ...partIn(region) };

@@ -51,9 +51,9 @@ export class RangeWaits {
   }
 
   /** Returns whether there was a writer. The ranges are disjoint and in key order. Throws like `LockWaiter.request`. */
-  async waitForWriters(wanted: readonly RangeLock[], readTs: Ts, patience: WaitLimit): Promise<boolean> {
+  async waitForWriters(wanted: readonly RangeLock[], readTs: Ts, waitLimit: WaitLimit): Promise<boolean> {
     const writers = await this.#waiter.waitInterruptibly(this.#findWriters(wanted, readTs));
-    for (const writer of writers) await this.#waitFor(writer, readTs, patience);
+    for (const writer of writers) await this.#waitFor(writer, readTs, waitLimit);
     return writers.length > 0;
   }
 
@@ -114,11 +114,11 @@ export class RangeWaits {
   }
 
   /** Waits for this holder only. A probe never gets the lock, so it could wait forever for a key that is in demand. */
-  async #waitFor({ lock, mode }: BlockingWriter, readTs: Ts, patience: WaitLimit): Promise<void> {
+  async #waitFor({ lock, mode }: BlockingWriter, readTs: Ts, waitLimit: WaitLimit): Promise<void> {
     const { key } = lock;
     await this.#waiter.request({
       key,
-      patience,
+      waitLimit,
       modeAt: () => mode,
       send: async (region, waitMs) => {
         const reply = await region.pessimisticLock(probeRequest(key, this.#startTs, readTs), waitMs);
