@@ -70,7 +70,6 @@ async function usedShortcuts(t: TestContext, shortcuts: boolean): Promise<Record
     rowCounts: storage.snapshot(await storage.currentTs()).countRecords?.(8 as TableId) !== undefined,
     tableWriteTimes: unchangedTables.calls.some(({ result }) => result),
     rangeProbe: wroteSortedBatch,
-    uncheckedLockRetry: locks.calls.some((call) => call.arguments[0].isSentOnce),
     knownValues: locks.calls.filter((call) => call.arguments[0].returnValues).length === 1,
     transientLocks: transient.callCount() > 0,
     ingestion: commitTsOf(engine.get(dataKey(bulkKey!))!) === NO_TS,

@@ -460,7 +460,6 @@ export class KeyLocks implements LockPrefetcher {
       returnValues: options.returnValues === true,
       lockOnlyIfExists: options.onlyIfExists === true,
       allowLockWithConflict: !skipsChangedKeys(options),
-      isSentOnce: this.#context.traits.sendsLocksOnce,
       keepsPlace,
       attached,
     };

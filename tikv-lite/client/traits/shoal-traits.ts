@@ -29,7 +29,6 @@ export function shoalTraits(deployment: ShoalDeployment): TransactionTraits {
     mayLoseLocks: isCluster,
     hasRangeLocks: true,
     cachesLockedValues: isCluster || hasShortcuts,
-    sendsLocksOnce: hasShortcuts,
     remembersWaiters: true,
     checksUnlockedInserts: true,
     openRangeLocks: (owner) => new StoreRangeLocks(owner),

@@ -44,8 +44,6 @@ export interface StoreTraits extends CommitCapabilities {
   readonly hasRangeLocks: boolean;
   /** A transaction may reuse the value of a key that it has locked, instead of requesting it again. */
   readonly cachesLockedValues: boolean;
-  /** A lock request may promise that it is no duplicate, which saves the store a read. */
-  readonly sendsLocksOnce: boolean;
   /** A waiter keeps its place in the store's queue between two requests. */
   readonly remembersWaiters: boolean;
   /** The commit checks the keys that a pessimistic transaction inserts without a lock. */

@@ -25,7 +25,6 @@ export function tikvTraits(dialect: TikvDialect | undefined): TransactionTraits 
     mayLoseLocks: true,
     hasRangeLocks: false,
     cachesLockedValues: false,
-    sendsLocksOnce: false,
     remembersWaiters: false,
     // Not every server that speaks TiKV's protocol checks them.
     checksUnlockedInserts: false,

@@ -28,8 +28,6 @@ export interface PessimisticLockRequest {
   readonly lockOnlyIfExists?: boolean;
   /** Takes the lock on the newest version instead of failing with a write conflict (wake-up mode ForceLock). */
   readonly allowLockWithConflict?: boolean;
-  /** No duplicate of the request can arrive after its transaction has ended. Only within one process. */
-  readonly isSentOnce?: boolean;
   /** If the wait times out, the client repeats the request at once, and keeps its place in the queue. */
   readonly keepsPlace?: boolean | undefined;
   readonly attached?: AttachedIntents | undefined;
@@ -114,8 +112,8 @@ function acquire(reader: MvccReader, request: PessimisticLockRequest): Pessimist
     const newestTs = newestTsOf(newest);
     const status = newestStatusOf(newest);
     if (newestTs > forUpdateTs) {
-      const own = request.isSentOnce === true ? undefined : reader.transactionRecord(key, startTs);
-      if (own?.kind === 'committed')
+      const own = reader.transactionRecord(key, startTs);
+      if (own.kind === 'committed')
         return { kind: 'failed', error: { kind: 'committed', key, commitTs: own.commitTs } };
       conflictStartTs = status?.ts === newestTs ? status.ts : startTsOf(newest);
       if (request.allowLockWithConflict !== true)
