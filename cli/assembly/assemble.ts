@@ -55,6 +55,7 @@ export async function assemble(description: ProcessDescription, process: Process
     for (const role of roles) {
       const part = await role.open(assembly);
       parts.unshift(part);
+      // The status port opens before the last handover is added, so that it stays open during that too.
       if (role === roles.at(-1)) shared.push(await openSharedPorts(assembly, parts));
       assembly.opened.add(part, (it) => it.handOver?.());
     }

@@ -74,6 +74,19 @@ async function refuseMissingStores(pd: GrpcPdClient, plans: readonly LocalNodePl
   }
 }
 
+/** Rejects with ConfigError if PD's word on a store does not prove that the folder's data has been moved. */
+async function refuseUnmovedData(pd: GrpcPdClient, plans: readonly LocalNodePlan[]): Promise<void> {
+  const abandoned: readonly number[] = (await pd.ask({ kind: 'recovery' }))?.lostStores ?? [];
+  for (const { layout } of plans) {
+    const identity = await readStoreIdentity(realEnv.disk, layout.directory);
+    if (identity === undefined) continue;
+    if (BigInt(identity.clusterId) !== pd.clusterId)
+      throw new ConfigError(`${layout.directory} belongs to cluster ${identity.clusterId}, not ${pd.clusterId}`);
+    if (abandoned.includes(identity.storeId))
+      throw new ConfigError(`${layout.directory} holds a store that an unsafe recovery has abandoned: move it away`);
+  }
+}
+
 /** Returns whether the node has a store, after erasing one that an earlier attempt has emptied. */
 async function settleEarlierAttempt(pd: GrpcPdClient, plan: LocalNodePlan): Promise<boolean> {
   const storeId = await storeIdOf(plan);
@@ -140,6 +153,7 @@ export async function drainNodes(server: PlannedServer, group: NodeGroup, say: S
   const stores = Math.min(topology.stores, keptNodes);
   await withPd(config, endpoints, async (pd) => {
     await refuseMissingStores(pd, drainPlans);
+    await refuseUnmovedData(pd, drainPlans);
     await writeTopology(realEnv.disk, directory, { ...former, stores, keptNodes, isDraining: true });
     const others: NodeProcess[] = [];
     for (const plan of drainPlans.slice(1))

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
-import { rm } from 'node:fs/promises';
+import { rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { Run, type Site } from '../node/node-sites.ts';
@@ -38,10 +38,15 @@ test('local nodes keep their binlog in log/, and continue after the loss of a fo
   assert.deepEqual(binlogFolders(site), ['log/binlog']);
   await site.end('SIGTERM');
 
-  await rm(join(site.directory, 'store-2'), { recursive: true });
+  const [folder, aside] = [join(site.directory, 'store-2'), join(site.directory, 'aside')];
+  await rename(folder, aside);
   await site.server(['--cores', '1']).fails(/store-2, which held store \d+, is missing/);
   await recover(site).fails(/To remove permanently: store.*nothing was changed/s);
   await recover(site, '--yes').succeeds();
+  // If the folder turns up again, it has the only copy of a row.
+  await rename(aside, folder);
+  await site.server(['--cores', '1']).fails(/an unsafe recovery has abandoned/);
+  await rename(folder, aside);
   await site.server().ready();
   await site.column('INSERT INTO d.t VALUES (300)');
   assert.deepEqual(await site.column('SELECT id FROM d.t'), [IDS[0], 300]);
@@ -64,6 +69,6 @@ for (const [name, binlog] of [
 test('the directories of separate roles open, and are left to `shoal ctl recover`', async (context) => {
   const site = await openFixture(context, 'separate-roles');
   await new Run(['recover', '--data-dir', join(site.directory, 'store')]).fails(/use `shoal ctl recover`/);
-  const stop = await startSeparateRoles(site);
-  await assertIntact(site).finally(stop);
+  await startSeparateRoles(site);
+  await assertIntact(site);
 });
