@@ -9,7 +9,7 @@ const TIMEOUT_MS = 10_000;
 /** How long to wait for a store that may still be starting. */
 const RETRY_DEADLINE_MS = 60_000;
 const RETRY_MS = 500;
-/** The TiKV version that every store of this release reports. */
+/** The version of the placeholder that stands for a store until it registers again. */
 const TIKV_VERSION = '8.5.0';
 
 /** Rejects with PdError 'invalid-value' if a store is unreachable for a minute or is still connected to a PD. */

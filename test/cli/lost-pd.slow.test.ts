@@ -9,10 +9,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { createConnection } from 'mysql2/promise';
-import { realEnv } from '../../base/index.ts';
+import { NEWEST_FEATURE_VERSION, realEnv } from '../../base/index.ts';
+import { fetchFeatures } from '../../pd/index.ts';
 import { GrpcPdClient } from '../../pd/rpc/index.ts';
 import { startCluster } from '../support/cluster-process.ts';
 import { startRole } from '../support/role-process.ts';
+import { eventually } from '../upgrade/followers.ts';
 
 test('a PD that is rebuilt from the stores serves the cluster, and repeats no timestamp', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'shoal-lost-'));
@@ -21,14 +23,15 @@ test('a PD that is rebuilt from the stores serves the cluster, and repeats no ti
   const connection = await createConnection({ uri: gateways[0]?.url ?? '', rowsAsArray: true });
   const address = `${pd.host}:${pd.port}`;
   const { clock, timers } = realEnv;
-  const now = async (): Promise<bigint> => {
+  const ask = async <T>(request: (client: GrpcPdClient) => Promise<T>): Promise<T> => {
     const client = await GrpcPdClient.connect({ endpoints: [address], clock, timers });
     try {
-      return await client.getTs();
+      return await request(client);
     } finally {
       await client.close();
     }
   };
+  const now = (): Promise<bigint> => ask(async (client) => client.getTs());
   const recovery = [
     ...['--addr', address, '--data-dir', join(directory, 'anew'), '--status-port', '0'],
     ...['--recover-from', stores.map(({ host, port }) => `${host}:${port}`).join(',')],
@@ -49,6 +52,8 @@ test('a PD that is rebuilt from the stores serves the cluster, and repeats no ti
   assert.ok((await now()) > before);
   await connection.query('INSERT INTO d.t VALUES (2)');
   await connection.query('CREATE TABLE d.u (id INT PRIMARY KEY)');
+  // The store that kept running must announce its version again.
+  await eventually(async () => assert.equal((await ask(fetchFeatures)).activeVersion, NEWEST_FEATURE_VERSION));
   // Running the same command again is an ordinary start.
   await anew.end('SIGTERM');
   anew = await startRole('pd', recovery);

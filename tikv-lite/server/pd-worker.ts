@@ -80,6 +80,8 @@ export class PdWorker implements RegionObserver {
   readonly #periodicTask: PeriodicTask;
   #ticks = 0;
   #isReporting = false;
+  /** PD may have been rebuilt since the last store heartbeat. */
+  #hasReconnected = false;
   /** The troubles in the last store heartbeat, as `#healthProblemSummary` gives them. */
   #reportedHealthProblems = '';
   /** Led regions whose next heartbeat goes out at once. */
@@ -103,6 +105,7 @@ export class PdWorker implements RegionObserver {
       void this.#handleInstruction(instruction);
     });
     this.#pd.onReconnect(() => {
+      this.#hasReconnected = true;
       this.#reportedHealthProblems = '';
       this.#reportAllRegions();
     });
@@ -260,6 +263,7 @@ export class PdWorker implements RegionObserver {
         if (inventory === this.#replicaInventory) this.#replicaInventory = undefined;
         if (orders !== undefined && !this.#isRecovering) this.#recover(store, orders).catch(reportIfBug);
       });
+      if (this.#hasReconnected) await this.#replacePlaceholder();
     } catch (error) {
       if (error instanceof PdError && error.kind === 'store-tombstone') this.#options.expelled?.(error);
       this.#options.logger?.warn({ err: error }, 'failed to send a store heartbeat to PD');
@@ -278,6 +282,17 @@ export class PdWorker implements RegionObserver {
       this.#isRecovering = false;
       void this.#reportStore();
     }
+  }
+
+  /**
+   * A PD that was rebuilt from the stores knows only their ids and addresses. Without their versions it activates no
+   * features, and without their labels it cannot place replicas.
+   */
+  async #replacePlaceholder(): Promise<void> {
+    const { descriptor } = this.#options;
+    const known = await this.#pd.getStore(descriptor.storeId);
+    if (known?.startedAtMs === 0) await this.#pd.putStore(descriptor);
+    this.#hasReconnected = false;
   }
 
   /** Registers the store again if a rebuilt or restored PD does not know it. */

@@ -10,13 +10,15 @@ import { Cluster, FIRST_REGION } from '../raftstore/cluster.ts';
 /** Starts stores with their PD workers, and a PD on its own machine. */
 async function start(seed: number) {
   const workers = new Map<StoreId, PdWorker>();
+  const reconnectListeners: (() => void)[] = [];
   let driver: PlacementDriver | undefined;
   const cluster: Cluster = new Cluster({
     seed,
     stores: 3,
     observers: (storeId) => {
       const { clock, timers } = cluster.node(storeId).machine;
-      const pd = localPdClient(driver ?? assert.fail('the placement driver comes first'));
+      const local = localPdClient(driver ?? assert.fail('the placement driver comes first'));
+      const pd = { ...local, onReconnect: (listener: () => void) => void reconnectListeners.push(listener) };
       const figures = async () => ({
         capacityBytes: 2 ** 40,
         availableBytes: 2 ** 39,
@@ -25,7 +27,7 @@ async function start(seed: number) {
         receivingSnapshots: 0,
         isBusy: false,
       });
-      const worker = new PdWorker({ clock, timers, pd, descriptor: aStore(storeId), figures });
+      const worker = new PdWorker({ clock, timers, pd, descriptor: aStore(storeId, { startedAtMs: 1 }), figures });
       workers.set(storeId, worker);
       return [worker];
     },
@@ -40,7 +42,7 @@ async function start(seed: number) {
     await world.settle((workers.get(node.storeId) ?? assert.fail()).start(node.store));
   };
   for (const id of [1, 2, 3]) await startNode(id);
-  return { cluster, world, driver, workers, startNode };
+  return { cluster, world, driver, workers, startNode, reconnectListeners };
 }
 
 const keys = (...texts: readonly string[]): Key[] => texts.map((text) => regionKeyOf(keyOf(text)));
@@ -107,3 +109,14 @@ test('a split request is rejected for a stale epoch, on a follower, or for an un
 function ledBy(driver: PlacementDriver, storeId: number): number {
   return driver.scanRegions({ start: '' as Key }, 0).filter(({ leader }) => leader?.storeId === storeId).length;
 }
+
+test('a running store registers again with a rebuilt PD, which knows only its id and its address', async () => {
+  const { world, driver, reconnectListeners } = await start(57);
+  const versionOfStore = (): string | undefined => driver.getStore(2 as StoreId)?.version;
+  const announced = versionOfStore();
+  await world.settle(driver.putStore(aStore(2, { version: '8.5.0', startedAtMs: 0 })));
+  assert.notEqual(versionOfStore(), announced);
+  for (const reconnected of reconnectListeners) reconnected();
+  await world.run(12_000);
+  assert.equal(versionOfStore(), announced);
+});
