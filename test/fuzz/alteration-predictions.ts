@@ -200,6 +200,15 @@ export async function* predictAlteration(mysql: Server, sql: string, definition:
     yield { kind, sql: lenient, answer: answer.error === undefined ? await copy.fill(lenient, warned) : answer };
   }
 
+  // MySQL takes the size of a stored ENUM or SET for a prefix of the string that replaces it in a key.
+  for (const [, column] of changes.matchAll(/(?:MODIFY|CHANGE) (\S+) /g)) {
+    const asString = definition.replace(new RegExp(`(?<=[\`"]${column}[\`"] )(enum|set)\\(.*?\\)`), 'varchar(20)');
+    if (asString === definition) continue;
+    const answer = await copy.alterEmpty(changes, asString);
+    const filled = answer.error === undefined ? await copy.fill(changes, answer) : answer;
+    yield { kind: 'alter-member-in-key', sql, answer: filled };
+  }
+
   // As in INSERT, a fraction of a second without a date is out of range, like a negative number.
   const dated = [...changes.matchAll(/(\S+) (DATETIME\S*(?: NOT)?(?: NULL)?|SET) DEFAULT 0\.\d+/g)].find(
     ([, column = '', type]) => type !== 'SET' || declaredType(definition, column)?.startsWith('DATETIME') === true,

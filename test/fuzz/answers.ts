@@ -191,8 +191,11 @@ export function rowText(row: readonly (string | null)[]): string {
   return row.map((value) => (value === null ? 'NULL' : `'${decoded(value)}'`)).join(', ');
 }
 
+/** Rows whose numbers differ only in their last digits get the same position. */
 export function sortedRows(rows: readonly Row[]): readonly Row[] {
-  const keyed = rows.map((row) => [JSON.stringify(row), row] as const);
+  const rounded = (value: string | null): string | null =>
+    value !== null && /^-?[\d.]+(e-?\d+)?$/.test(value) ? Number(value).toPrecision(10) : value;
+  const keyed = rows.map((row) => [JSON.stringify([row.map(rounded), row]), row] as const);
   return keyed.sort(([a], [b]) => (a < b ? -1 : a > b ? 1 : 0)).map(([, row]) => row);
 }
 

@@ -27,7 +27,7 @@ export interface Subexpression extends Composite {
   readonly ours: Answer;
   readonly theirs: Answer;
   /**
-   * If it is the first to fail, the answers for each row alone, since the first error hides those of later rows. If a
+   * If it fails, the answers for each row alone, since the first error hides those of later rows. If a
    * table is empty, the answer for a row of NULLs, which shows the errors that do not depend on a row.
    */
   readonly singleRows?: readonly Answers[];
@@ -163,22 +163,24 @@ class Analyzer {
     const own = aliasesIn(sql);
     const source = this.#sourceOf([...named].filter((alias) => !own.has(alias)));
     const { ours, theirs } = await this.#ask(probeOf({ source }, sql));
-    const hasNoRows = theirs.error === undefined && theirs.rows.length === 0 && composite.operands.length > 0;
-    const isFirstToFail = theirs.error !== undefined && composite.operands.every((one) => !one.theirs.error);
+    const hasNoRows = theirs.rows.length === 0 && composite.operands.length > 0;
+    let singleRows: readonly Answers[] = [];
+    if (theirs.error !== undefined) singleRows = await this.#askForEachRow(sql, source);
+    else if (hasNoRows) singleRows = [await this.#ask(probeOf({ source: withNullRow(source) }, sql))];
+    const [type = 'UNKNOWN'] = [theirs, ours, ...singleRows.map((row) => row.theirs)].flatMap(({ types }) => types);
     const [, alias, column] = /^(\w+)\.([a-z][\w\p{L}]*)$/u.exec(sql) ?? [];
     const declared = alias && column && declaredType(this.#definitions.get(this.#tableOf(alias)) ?? '', column);
     const subexpression = {
       ...composite,
       sql,
       shape: text.replaceAll(OPERAND, '?'),
-      type: declared ?? theirs.types[0] ?? ours.types[0] ?? 'UNKNOWN',
+      type: declared ?? type,
       isColumn: declared !== undefined,
       isConstant: named.size === 0,
       source,
       ours,
       theirs,
-      ...(isFirstToFail && { singleRows: await this.#askForEachRow(sql, source) }),
-      ...(hasNoRows && { singleRows: [await this.#ask(probeOf({ source: withNullRow(source) }, sql))] }),
+      singleRows,
     };
     this.found.set(sql, subexpression);
     return subexpression;

@@ -68,6 +68,7 @@ export const ALTERATION_EXCUSES: readonly Excuse[] = [
   { kind: 'alter-virtual-column' },
   { kind: 'alter-first-of-two-errors' },
   { kind: 'alter-empty-text-default' },
+  { kind: 'alter-member-in-key' },
   {
     kind: 'alter-row-count',
     holds: (found) => {

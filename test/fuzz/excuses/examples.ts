@@ -375,6 +375,12 @@ const MESSAGES: readonly Example[] = [
 
 const ALTERATIONS: readonly Example[] = [
   {
+    kind: 'alter-member-in-key',
+    sql: 'ALTER TABLE r1 MODIFY c1 VARCHAR(20)',
+    table: ["c1 ENUM('a','Zebra'), KEY k0 (c1)", "'Zebra'"],
+    collation: LATIN1,
+  },
+  {
     kind: 'alter-empty-text-default',
     sql: "ALTER TABLE r1 ALTER COLUMN c1 SET DEFAULT ''",
     table: ['c1 TEXT', "'a'"],

@@ -66,7 +66,7 @@ function dependsOnReader(one: Subexpression): boolean {
   if (isNumber(one))
     return /^CAST\(\? AS (DOUBLE|FLOAT)/.test(one.shape) || new Set(choicesOf(one).map(({ type }) => type)).size > 1;
   return (
-    /^(DAYNAME|ADDTIME|SUBTIME|DATE_ADD|DATE_SUB)\(|^\(SELECT /.test(one.shape) ||
+    /^(DAYNAME|ADDTIME|SUBTIME|DATE_ADD|DATE_SUB|CONVERT_TZ)\(|^\(SELECT /.test(one.shape) ||
     choicesOf(one).some((choice) => !isText(choice) || isMember(choice)) ||
     (/^M(IN|AX)\(/.test(one.shape) && one.operands.some(isMember))
   );

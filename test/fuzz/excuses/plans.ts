@@ -72,11 +72,13 @@ function withOpaqueConditions({ template, rewrite }: AnalyzedStatement): readonl
 
 export const withBaseTables = (sql: string): string => sql.replace(/\(SELECT \* FROM (r\d)\)/g, '$1');
 
+const widen = (text: string): string => `IF(TRUE, ${text}, REPEAT(${text}, 1000))`;
+
 /** Returns forms in which MySQL needs no temporary table for a value, or has one that holds the whole value. */
 function withoutCopies({ template, roots, subexpressions, rewrite }: AnalyzedStatement): readonly string[] {
   const widened = template.replace(/\{(\d+)\}/g, (text, at: string) => {
     const { clause, expression } = roots[Number(at)]!;
-    return clause === 'select list' && isText(expression) ? `IF(TRUE, ${text}, REPEAT(${text}, 1000))` : text;
+    return clause === 'select list' && isText(expression) ? widen(text) : text;
   });
   const hasQuotient = (one: Subexpression): boolean => hasType(/^DECIMAL/)(one) && one.sql.includes(' / ');
   const extremes = subexpressions
@@ -141,7 +143,14 @@ export const PLAN_EXCUSES: readonly Excuse[] = [
       ];
     },
   },
-  { kind: 'copied-value', forms: ({ template }) => [withBaseTables(template)], statements: withoutCopies },
+  {
+    kind: 'copied-value',
+    forms: (one) => [
+      withBaseTables(one.template),
+      ...(/^(GROUP_CONCAT\(|COUNT\(DISTINCT )/.test(one.shape) ? [wrapOperands(one, isText, widen)] : []),
+    ],
+    statements: withoutCopies,
+  },
   {
     kind: 'filtered-group-warning',
     predictsOnlyWarnings: true,
