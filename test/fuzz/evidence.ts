@@ -5,6 +5,7 @@
 
 import type { Answer, Servers } from './answers.ts';
 import { type Piece, print } from './piece.ts';
+import { asParsed } from './precedence.ts';
 
 /** A statement or an expression, split at its outermost operands. */
 export interface Composite {
@@ -235,7 +236,7 @@ export async function analyze(
   definitions: ReadonlyMap<string, string>,
 ): Promise<Analysis> {
   const analyzer = new Analyzer(servers, statement, definitions);
-  const composite = await analyzer.split(statement);
+  const composite = await analyzer.split(asParsed(statement));
   return { ...composite, subexpressions: [...analyzer.found.values()], roots: rootsOf(composite) };
 }
 

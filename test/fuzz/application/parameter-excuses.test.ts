@@ -36,6 +36,17 @@ const EXAMPLES: Readonly<Record<string, Example>> = {
     theirs: answer(`39.98${'0'.repeat(28)}`),
     explicit: { 'SELECT price * 2': answer('39.98') },
   },
+  'string-beside-typed-parameter': {
+    sql: 'SELECT n + IF(id > 2, ?, ?)',
+    bindings: [binding('10', { literal: '10.' }), binding(' 9')],
+    operand: 'integer',
+    ours: answer('17'),
+    theirs: answer(`17.${'0'.repeat(30)}`),
+    explicit: {
+      'SELECT n + IF(id > 2, 10., ?)': answer(`17.${'0'.repeat(30)}`),
+      'SELECT n + IF(id > 2, 10.,  9)': answer('17'),
+    },
+  },
   'double-in-stored-branch': {
     sql: 'UPDATE t SET n = IF(id, n, ?)',
     bindings: [binding('5', { literal: '5e0', exactLiteral: '5' })],

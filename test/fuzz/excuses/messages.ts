@@ -70,19 +70,12 @@ const TEMPORAL_FUNCTIONS = /^\w*(YEAR|MONTH|DAY|WEEK|QUARTER|HOUR|MINUTE|SECOND|
 
 /** Returns true if the expression has a reason to convert an operand to the target. */
 function convertsTo(target: string, one: Subexpression): boolean {
-  const [{ shape }, operands] = [one, parsedOperands(one)];
+  const { shape, operands } = one;
   if (operands.some(reaches(2 ** 63)) && target === 'number') return true;
   if (target !== 'number')
     return isTemporal(one) || TEMPORAL_FUNCTIONS.test(shape) || (COMPARING.test(shape) && operands.some(isTemporal));
   if (COMPARING.test(shape)) return !operands.every(isText);
   return isNumber(one) ? !STRING_FUNCTIONS.test(shape) : /^(IF\(|CASE WHEN)/.test(shape);
-}
-
-/** Conditions are generated without parentheses, so the parser may attach their operands to the operator around them. */
-function parsedOperands({ template, operands }: Subexpression): readonly Subexpression[] {
-  return operands.flatMap((operand, i) =>
-    !template.includes(`({${i}})`) && operand.shape.startsWith('? ') ? [operand, ...parsedOperands(operand)] : operand,
-  );
 }
 
 /** Returns true if the expression is a GROUP_CONCAT that has this value for some group. A message may cut its end. */
@@ -103,7 +96,7 @@ function isTrueConversion(message: string, { subexpressions, roots = [] }: Case)
   const { target, value } = conversion;
   if (target === 'number' && roots.some((root) => root.clause === 'condition' && concatenates(root.expression, value)))
     return true;
-  const converted = subexpressions.filter((one) => convertsTo(target, one)).flatMap(parsedOperands);
+  const converted = subexpressions.filter((one) => convertsTo(target, one)).flatMap(({ operands }) => operands);
   const tested = roots.filter(({ clause }) => clause === 'condition' && target === 'number');
   return [...converted, ...tested.map(({ expression }) => expression)]
     .flatMap((one) => [one, ...(/^M(IN|AX)\(|^\(SELECT /.test(one.shape) ? one.operands : [])])

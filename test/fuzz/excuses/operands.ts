@@ -52,7 +52,11 @@ function asJson(text: string, operand: Subexpression): string {
 
 /** Returns the expression with a conversion to the type that it already has, after which MySQL forgets its origin. */
 function asOwnType(one: Subexpression): readonly string[] {
-  if (isNumber(one)) return [`(${one.template} * 1)`];
+  if (isNumber(one)) {
+    const scale = valuesOf(one)[0]?.split('.')[1]?.length ?? 0;
+    const casts = one.type === 'DECIMAL' ? [`CAST(${one.template} AS DECIMAL(65, ${scale}))`] : [];
+    return [`(${one.template} * 1)`, ...casts];
+  }
   if (is('json')(one) || (choicesOf(one).some(is('json')) && choicesOf(one).every(is('json', 'null'))))
     return [`CAST(${one.template} AS JSON)`];
   // CAST turns the zero date into NULL.

@@ -1,0 +1,24 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { type Piece, piece } from './piece.ts';
+import { asParsed } from './precedence.ts';
+
+const [a, b, c] = ['a', 'b', 'c'].map((name) => piece('number', name)) as [Piece, Piece, Piece];
+const condition = (...parts: (string | Piece)[]) => piece('condition', ...parts);
+
+function grouped({ parts }: Piece): string {
+  const text = parts.map((part) => (typeof part === 'string' ? part : grouped(part))).join('');
+  return parts.length > 1 ? `[${text}]` : text;
+}
+
+test('generated conditions are regrouped as MySQL parses them', () => {
+  const cases: [Piece, string][] = [
+    [condition(condition(a, ' > ', b), ' IN (', c, ')'), '[a > [b IN (c)]]'],
+    [condition(a, ' = ', condition(b, ' < ', c)), '[[a = b] < c]'],
+    [condition(a, ' AND ', condition(b, ' OR ', c)), '[[a AND b] OR c]'],
+    [condition(condition('NOT ', a), ' IS NULL'), '[NOT [a IS NULL]]'],
+    [condition('NOT ', condition(a, ' AND ', b)), '[[NOT a] AND b]'],
+    [condition(condition('(', condition(a, ' OR ', b), ')'), ' AND ', c), '[[([a OR b])] AND c]'],
+  ];
+  for (const [generated, parsed] of cases) assert.equal(grouped(asParsed(generated)), parsed);
+});
