@@ -29,7 +29,7 @@ interface RoleMemory {
   readonly maxSharedMb?: number;
 }
 
-const ROLES: Readonly<Record<PresetName, RoleMemory>> = {
+const PRESET_MEMORY: Readonly<Record<PresetName, RoleMemory>> = {
   node: { minMb: MIN_SERVER_BUDGET_MB + 128, weight: 12 },
   start: { minMb: MIN_SERVER_BUDGET_MB, weight: 1 },
   pd: { minMb: 128, weight: 1, maxSharedMb: 512 },
@@ -86,7 +86,7 @@ function budgetMbOf({ limits }: Config, host: Host, subject: string, minMb: numb
 /** Plans the memory of one process. Throws ConfigError for an impossible budget, and warns if it may be exceeded. */
 export function memorySettings(description: ProcessDescription, machine: Host, log: Logger): MemorySettings {
   const { preset, config } = description;
-  const { minMb } = ROLES[preset];
+  const { minMb } = PRESET_MEMORY[preset];
   const budgetMb = budgetMbOf(config, machine, preset === 'node' ? 'a node' : `shoal ${preset}`, minMb);
   const needs = needsOf(description);
   const heapLimitMb = Math.floor(machine.heapLimitBytes / MEGABYTE);
@@ -135,7 +135,7 @@ export function withSharedBudget<Process extends { readonly role: PresetName; re
   host: Host,
   warn: (message: string) => void,
 ): readonly Process[] {
-  const roles = processes.map(({ role }) => ROLES[role]);
+  const roles = processes.map(({ role }) => PRESET_MEMORY[role]);
   const minMb = roles.reduce((sum, role) => sum + role.minMb, 0);
   const subject = `a group of these ${processes.length} processes`;
   const budgetMb = budgetMbOf(config, host, subject, minMb);
@@ -151,14 +151,19 @@ export function withSharedBudget<Process extends { readonly role: PresetName; re
  */
 export function localNodeBudgetMb(count: number, config: Config, host: Host, warn: (message: string) => void): number {
   const subject = `a server of ${count} local nodes`;
-  const minMb = count * ROLES.node.minMb;
-  const budgetMb = budgetMbOf(config, host, subject, config.server.cores > 0 ? minMb : count * ROLES.store.minMb);
+  const minMb = count * PRESET_MEMORY.node.minMb;
+  const budgetMb = budgetMbOf(
+    config,
+    host,
+    subject,
+    config.server.cores > 0 ? minMb : count * PRESET_MEMORY.store.minMb,
+  );
   if (budgetMb < minMb) warn(`${subject} needs ${minMb} MiB of memory, but its budget is only ${budgetMb} MiB`);
   return Math.floor(Math.max(budgetMb, minMb) / count);
 }
 
 /** Returns the budget of each of `count` local nodes that run only their stores, which is at least a store's minimum. */
 export function localStoreBudgetMb(count: number, config: Config, host: Host): number {
-  const { minMb } = ROLES.store;
+  const { minMb } = PRESET_MEMORY.store;
   return Math.max(minMb, Math.floor(budgetMbOf(config, host, 'a store', minMb) / count));
 }

@@ -3,7 +3,10 @@
  *
  * To add a role to a process, put it into that process's list in `PRESETS`, after the roles that it needs. It then shares
  * the process's gRPC port, status port, connection to the cluster and memory budget, and gets its folder from
- * `Directories`. A new kind of role is a module in `roles/` that exports a `Role`, with a name in `RoleName` and a line in
+ * `Directories`. Two things belong to the command instead of its roles: the smallest memory budget, in
+ * `../memory-settings.ts`, and the commands for which `../config.ts` documents and accepts a flag.
+ *
+ * A new kind of role is a module in `roles/` that exports a `Role`, with a name in `RoleName` and a line in
  * `ROLES`.
  */
 
@@ -39,7 +42,7 @@ export const ROLES: Readonly<Record<RoleName, () => Promise<Role>>> = {
   binlog: async () => (await import('../roles/binlog.ts')).binlogRole,
   /** In place of 'binlog' on a node: runs PD and the binlog while PD lists the node. It needs 'node-pd' and 'store'. */
   'node-binlog': async () => (await import('../roles/node-binlog.ts')).nodeBinlogRole,
-  /** A columnar node. */
+  /** A columnar node. It refuses to start with `columnar.mode = off`, and comes after 'store' if there is one. */
   columnar: async () => (await import('../roles/columnar.ts')).columnarRole,
   /** SQL on the cluster. It comes last, because its status port reports the roles before it. */
   gateway: async () => (await import('../roles/gateway.ts')).gatewayRole,
