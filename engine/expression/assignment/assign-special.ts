@@ -19,12 +19,12 @@ export function assignBit(from: FieldType): Assignment {
   return (value, site) => {
     const { length } = site.column.type;
     const bits = bitsOf(value);
-    if (bits >> BigInt(length) === 0n) return canonicalInt(bits);
-    const { name } = site.column;
     const isBelowZero = from.class === 'decimal' && (value as Decimal).sign < 0;
+    if (bits >> BigInt(length) === 0n && !isBelowZero) return canonicalInt(bits);
+    const { name } = site.column;
     const error = site.context.sqlMode.strict && !isBelowZero ? sqlErrors.dataTooLong : sqlErrors.warnDataOutOfRange;
     throwOrWarn(site, error(name, site.row));
-    return canonicalInt((1n << BigInt(length)) - 1n);
+    return isBelowZero ? 0 : canonicalInt((1n << BigInt(length)) - 1n);
   };
 }
 

@@ -92,8 +92,10 @@ export const CONVERSION_EXCUSES: readonly Excuse[] = [
   rewriting(
     'mix-of-character-sets',
     ({ theirs, operands }) =>
-      /^(12(67|70|71) |3854 .* from utf8mb4 to utf8mb3)/.test(theirs.error ?? '') &&
-      operands.every((one) => one.theirs.error !== theirs.error),
+      (/^(12(67|70|71) |3854 .* from utf8mb4 to utf8mb3)/.test(theirs.error ?? '') &&
+        operands.every((one) => one.theirs.error !== theirs.error)) ||
+      // MySQL replaces the characters of a computed string that utf8mb3 lacks.
+      (operands.some(hasValue(/[\xf0-\xf4]/)) && operands.some(({ sql }) => sql.includes('utf8mb3'))),
     unicodeForms,
   ),
   { kind: 'union-of-character-sets', statements: withUnitedCharsets },
