@@ -225,6 +225,7 @@ export function tikvSuites(isShort) {
 
 export const SOAK = [
   files('properties', 5, [], { alone: true, env: { SEED: String(randomInt(1, 1e6)) } }),
+  timed('engine-model', 10, 'test:engine'),
   timed('sim-nodes', 20, 'sim --scenario nodes', ALONE),
   timed('chaos-nodes-partial', 20, 'test:chaos --nodes --partial', ALONE),
   script('chaos-nodes-partitions', 15, 'test:chaos --nodes --partitions --rounds 30', ALONE),
