@@ -231,6 +231,11 @@ const RESULTS: readonly Example[] = [
     sql: 'SELECT {ROUND({1.25}, {t1.c1})} FROM r1 t1',
     table: ['c1 FLOAT', '3.4e38', '1'],
   },
+  {
+    kind: 'rounded-time-constant',
+    sql: 'SELECT {{t1.c1} = {SEC_TO_TIME({0.5})}} FROM r1 t1',
+    table: ['c1 TIME', "'00:00:01'", "'00:00:02'"],
+  },
   { kind: 'rounded-quotient', sql: 'SELECT {SEC_TO_TIME({{2} / {3}})}' },
   {
     kind: 'optimized-condition',
@@ -252,6 +257,11 @@ const RESULTS: readonly Example[] = [
     kind: 'choice-among-equal-strings',
     sql: 'SELECT t1.c2, {MIN({t1.c1})} FROM r1 t1 GROUP BY t1.c2 WITH ROLLUP',
     table: ['c1 TEXT, c2 INT', "'a', 2", "'A', 1"],
+  },
+  {
+    kind: 'unsigned-in-json',
+    sql: 'SELECT {JSON_TYPE({CAST({t1.c1} AS JSON)})} FROM r1 t1',
+    table: ['c1 INT UNSIGNED', '1'],
   },
   {
     kind: 'binary-type-in-json',

@@ -167,6 +167,12 @@ export const OPERAND_EXCUSES: readonly Excuse[] = [
     () => "(IF(({0}) IS NULL, NULL, JSON_VALID({0}) AND HEX({0}) NOT REGEXP '^(..)*00') = 1)",
   ),
   rewriting(
+    'unsigned-in-json',
+    (one) => one.shape === 'JSON_TYPE(?)' && hasValue(/^UNSIGNED INTEGER$/)(one),
+    ({ template }) =>
+      `IF(${template} = 'UNSIGNED INTEGER' AND CAST({0} AS UNSIGNED) < 9223372036854775808, 'INTEGER', ${template})`,
+  ),
+  rewriting(
     'multibyte-positions',
     ({ shape, operands }) => /^(LOCATE|INSTR|POSITION)\(/.test(shape) && operands.some(hasValue(/[\x80-\xff]/)),
     (one, { conditions }) => {

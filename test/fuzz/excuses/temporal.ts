@@ -214,6 +214,14 @@ export const TEMPORAL_EXCUSES: readonly Excuse[] = [
     },
   ),
   rewriting(
+    'rounded-time-constant',
+    (one) =>
+      isNumber(one) &&
+      comparedOf(one).every(is('time')) &&
+      comparedOf(one).some((time) => time.isConstant && hasValue(/\.\d*[1-9]/)(time)),
+    (one) => wrapOperands(one, is('time'), (text) => `(${text} + 0)`),
+  ),
+  rewriting(
     'end-of-year-9999',
     (one) => isNumber(one) && one.operands.some(hasValue(/^9999-12-31 23:59:59\.[5-9]/)),
     (one) => wrapOperands(one, is('date'), (text) => `LEAST(${text}, TIMESTAMP'9999-12-31 23:59:59')`),
