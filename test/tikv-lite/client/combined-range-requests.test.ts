@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { defined, FEATURES, featuresAt, type StoreId, type Ts } from '../../../base/index.ts';
+import { defined, FEATURES, featuresAt, type StoreId, type Ts, withResolvers } from '../../../base/index.ts';
 import type { Transaction } from '../../../tikv-lite/index.ts';
 import { StoreUnreachableError } from '../../../tikv-lite/txn/kv-service.ts';
 import { bytes, key, text } from './cluster.ts';
@@ -177,6 +177,34 @@ test('a rollback releases the locks of a scan whose reply was lost', async () =>
   await settle(() => holder.rollback());
   await intrude();
 });
+
+for (const [name, request] of [
+  ['locking scan', scanAndLock],
+  ['range lock', lockRange],
+] as const)
+  for (const writes of [['n'], ['n', 'x']])
+    test(`a ${writes.length}-key commit ignores the late reply to an abandoned ${name}`, async () => {
+      const { stores, own, other, holder, settle, intrude } = await open();
+      await settle(() => holder.lockKeys(writes.map(key), { forUpdateTs: holder.startTs, waitTimeoutMs: 0 }));
+      for (const written of writes) holder.put(key(written), bytes('new'));
+      const call = own.wire.call.bind(own.wire);
+      const { promise: isPrewriting, resolve } = withResolvers<void>();
+      // The first prewrite is rejected after the reply has arrived, so the commit builds another one.
+      let isFirst = true;
+      own.wire.call = (...args) => {
+        if (args[2] !== 'prewrite' || !isFirst) return call(...args).finally(() => isPrewriting);
+        isFirst = false;
+        resolve();
+        return abandoned.then(() => Promise.reject(new StoreUnreachableError(args[0], 'the store is down', false)));
+      };
+      const abandoned = Promise.allSettled([request(holder)]);
+      await stores.world.run(100);
+      await settle(() => holder.commit());
+      assert.deepEqual(holder.activity?.rangeLocks(), []);
+      assert.equal(await stores.read(other.storage, 'n'), 'new');
+      await stores.world.run(500);
+      await intrude();
+    });
 
 for (const writes of [true, false])
   test(`a ${writes ? 'writer' : 'reader'} cannot commit after using the cached value of a key whose lock was lost`, async () => {

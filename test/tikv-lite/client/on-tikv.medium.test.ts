@@ -200,3 +200,24 @@ for (const method of ['pessimisticLockAll', 'scanLocks'])
     });
     assert.ok(failures > 5);
   });
+
+test('a commit ignores a range whose search for writers ends after the commit has begun', async () => {
+  const { stores, storage, wire, settle } = await open();
+  const transaction = storage.begin(await stores.now(storage), { mode: 'pessimistic', maxMemoryBytes: 1 << 20 });
+  await settle(transaction.lockKeys([keyOf('z')], { forUpdateTs: transaction.startTs, waitTimeoutMs: 0 }));
+  transaction.put(keyOf('z'), bytes('v'));
+  const locks = [{ range: prefixRange(keyOf('a')), mode: 'gap' }] as const;
+  const abandoned = Promise.allSettled([
+    transaction.ranges?.lock(locks, { readTs: transaction.startTs, waitTimeoutMs: 0 }),
+  ]);
+  // The first prewrite is rejected after the search has ended, so the commit builds another one.
+  const call = wire.call.bind(wire);
+  wire.call = (...args) => {
+    if (args[2] !== 'prewrite') return call(...args);
+    wire.call = call;
+    return abandoned.then(() => Promise.reject(new StoreUnreachableError(args[0], 'the store is down', false)));
+  };
+  await settle(transaction.commit());
+  assert.equal((await abandoned)[0].status, 'rejected');
+  assert.equal(await stores.read(storage, 'z'), 'v');
+});

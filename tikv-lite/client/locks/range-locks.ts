@@ -18,6 +18,7 @@ export interface RangeLocks
   extends Pick<TransactionRangeLocks, 'lock'>,
     Partial<Pick<TransactionRangeLocks, 'prefetch' | 'lockingScan' | 'forgetSince'>>,
     Partial<LocksInStores> {
+  /** It must not grow once the transaction has begun to finish, because the plan of the commit depends on it. */
   readonly held: HeldRanges;
   /** The commit has to call `validate`, or to have its prewrites validate the ranges. */
   readonly needsValidation: boolean;

@@ -90,7 +90,7 @@ export class StoreRangeLocks implements RangeLocks {
     if (!this.combinesRequests || this.held.isNearLimit || this.held.unchangedSinceTs(whole) !== undefined)
       return undefined;
     return async (region, request) => {
-      if (this.#hasEnded) throw new TransactionError('aborted', 'the transaction has ended');
+      transaction.checkActive();
       this.#holdsOnlyWriteIntents = false;
       this.#recordRequestedRange(region, { locks: [whole], intents: NONE, expires: true });
       this.#unansweredScans++;
@@ -98,7 +98,8 @@ export class StoreRangeLocks implements RangeLocks {
       this.#unansweredScans--;
       const [page] = reply.pages;
       if (this.#hasEnded) void this.release(NO_TS);
-      else if (reply.isLocked === true && page !== undefined)
+      // A killed statement abandons its scan. A commit that has begun since then was planned without this range.
+      if (!transaction.isFinished && reply.isLocked === true && page !== undefined)
         for (const lock of locksOfPage(range, page.pairs, mode)) this.held.add(lock, request.at.ts);
       return reply;
     };
@@ -125,6 +126,7 @@ export class StoreRangeLocks implements RangeLocks {
       mayHaveChanged ? this.#owner.waiter.freshTs() : readTs,
     );
     return chain(unchangedSince, (ts) => {
+      this.#owner.transaction.checkActive();
       if (!isInstant) for (const lock of batch) this.held.add(lock, ts);
       return this.#lockRemainingRanges(rest, options, waitLimit, ts > sinceTs ? ts : sinceTs);
     });

@@ -54,6 +54,7 @@ export class EmulatedRangeLocks implements RangeLocks {
     const ts = hasWaited ? await waiter.freshTs() : readTs;
     // The statement continues at the new timestamp only if what it has read so far is still the same.
     if (hasWaited) await this.#validateSince(statementTs, ts);
+    this.#owner.transaction.checkActive();
     if (!isInstant && (filter === undefined || !this.#filtered.add(locks, ts, filter))) {
       for (const { range } of locks)
         if (this.held.overlapsOtherTs(range, ts)) this.#readsToRevalidate.push({ range, sinceTs: ts });
