@@ -124,6 +124,10 @@ export class PdWorker implements RegionObserver {
     this.#periodicTask.start();
   }
 
+  get isClosed(): boolean {
+    return this.#periodicTask.isClosed;
+  }
+
   close(): void {
     this.#periodicTask.close();
   }

@@ -50,7 +50,7 @@ import { DiskUsage } from './disk-usage.ts';
 import { HealthMonitor } from './health-monitor.ts';
 import { finishJoin, joinCluster } from './join-cluster.ts';
 import { PdWorker, type StoreUsage } from './pd-worker.ts';
-import { refuseRetiredStores } from './retired-stores.ts';
+import { refuseRetiredStores, tryRefuseRetiredStores } from './retired-stores.ts';
 import { StoreFeatures } from './store-features.ts';
 import type { FlowListener } from './store-flow.ts';
 
@@ -112,8 +112,8 @@ export interface StoreNode {
   /** The feeds that subscribers connect to, which differ from `feeds` in the TiKV-only mode. */
   readonly servedFeeds: Pick<RegionFeeds, 'connect' | 'close'>;
   /**
-   * Resolves when PD knows the store and its address. Rejects with DiskError, or with PdError if PD refuses the store,
-   * which must then stop.
+   * Resolves when PD knows the store and its address. Rejects with DiskError, with PdError if PD refuses the store, or
+   * with ConfigError if a store from before 0.8.0 is running. The store must then stop.
    */
   readonly registered: Promise<void>;
   /** Transfers the leadership of its regions to other stores, within a time limit. */
@@ -130,17 +130,29 @@ export async function openStoreNode(env: Env, options: StoreNodeOptions): Promis
   const claimed = options.claimed ?? (await lockStoreDirectory(env, options));
   try {
     const bootstrap = await resolveStoreIdentity(env, options, claimed.identity);
-    // A cluster that has activated a version has no such stores, and a store of it opens without waiting for PD.
-    if (options.transport !== noTransport && claimed.identity?.featureVersion === undefined)
-      await refuseRetiredStores({ ...options, timers: env.timers }, bootstrap.storeId);
-    return await assembleStoreNode(env, { ...options, claimed }, bootstrap);
+    // A cluster that has activated a version has no stores from before 0.8.0.
+    const hasNoRetiredStores =
+      options.transport === noTransport ||
+      claimed.identity?.featureVersion !== undefined ||
+      (await tryRefuseRetiredStores({ ...options, timers: env.timers, ownStoreId: bootstrap.storeId }));
+    return await assembleStoreNode(env, { ...options, claimed }, { bootstrap, hasNoRetiredStores });
   } catch (error) {
     await claimed.release();
     throw error;
   }
 }
 
-async function assembleStoreNode(env: Env, options: StoreNodeOptions, bootstrap: Bootstrap): Promise<StoreNode> {
+interface StoreStart {
+  readonly bootstrap: Bootstrap;
+  /** Unless this is known, the store looks for stores from before 0.8.0 once PD responds, before it registers. */
+  readonly hasNoRetiredStores: boolean;
+}
+
+async function assembleStoreNode(
+  env: Env,
+  options: StoreNodeOptions,
+  { bootstrap, hasNoRetiredStores }: StoreStart,
+): Promise<StoreNode> {
   const { pd, logger } = options;
   const { storeId } = bootstrap;
   const features = new StoreFeatures(env, options, options.claimed?.identity?.featureVersion);
@@ -187,6 +199,8 @@ async function assembleStoreNode(env: Env, options: StoreNodeOptions, bootstrap:
   const periodicChecks =
     checkIntervalMs > 0 ? new PeriodicChecks({ env, store, intervalMs: checkIntervalMs }) : undefined;
   const registered = finishJoin(env.disk, options.directory).then(async () => {
+    if (!hasNoRetiredStores)
+      await refuseRetiredStores({ pd, timers, logger, ownStoreId: storeId }, () => worker.isClosed);
     await worker.start(store);
     checker.start(store, worker);
     await features.start();
