@@ -33,6 +33,8 @@ const recordSchema = z.object({
   keptNodes: z.number().int().positive().optional(),
   /** PD may be emptying the stores beyond `keptNodes`, or may have removed them. */
   isDraining: z.boolean().optional(),
+  /** The stores that PD is or was asked to empty while `isDraining` is set. Only their folders may be erased. */
+  drainedStores: z.array(z.number().int()).optional(),
 });
 
 export interface Topology extends Readonly<Omit<z.infer<typeof recordSchema>, 'format'>> {

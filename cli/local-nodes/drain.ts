@@ -1,7 +1,8 @@
 /**
  * Lowers the number of local nodes. The stores of all former nodes run without gateways, while PD moves the regions off
  * those that leave. A folder is erased only after PD has made its store a tombstone, which it does once the store has no
- * replica.
+ * replica. An unsafe recovery makes tombstones too, of stores that still have their data. So the ids of the leaving stores
+ * are recorded while they are not yet tombstones, and the folder of any other tombstone is refused.
  *
  * The directory is marked with `isDraining` first. A start that finds the mark comes here too, whatever number it wants,
  * and first cancels the removals that are still under way. The process can therefore be killed at any step.
@@ -21,7 +22,7 @@ import { PdError, type StoreResponse } from '../../pd/index.ts';
 import type { GrpcPdClient } from '../../pd/rpc/index.ts';
 import { readStoreIdentity } from '../../tikv-lite/index.ts';
 import { lockDirectory } from '../cluster-options.ts';
-import { eraseLocalNode, writeTopology } from '../data-directory/layout.ts';
+import { eraseLocalNode, type Layout, type Topology, writeTopology } from '../data-directory/layout.ts';
 import { nodeAddress } from '../node/settings.ts';
 import { describeLocalStore } from './describe.ts';
 import type { NodeGroup } from './node-group.ts';
@@ -74,23 +75,48 @@ async function refuseMissingStores(pd: GrpcPdClient, plans: readonly LocalNodePl
   }
 }
 
+/** PD remembers only the latest recovery, so it cannot tell why an older tombstone became one. */
+function unmovedDataError({ layout }: LocalNodePlan): ConfigError {
+  return new ConfigError(
+    `${layout.directory} holds a store that an unsafe recovery has abandoned or \`shoal ctl\` has removed: move it away, and start the server again`,
+  );
+}
+
 /** Rejects with ConfigError if PD's word on a store does not prove that the folder's data has been moved. */
-async function refuseUnmovedData(pd: GrpcPdClient, plans: readonly LocalNodePlan[]): Promise<void> {
+async function refuseUnmovedData(
+  pd: GrpcPdClient,
+  plans: readonly LocalNodePlan[],
+  { drainedStores = [] }: Topology,
+): Promise<void> {
   const abandoned: readonly number[] = (await pd.ask({ kind: 'recovery' }))?.lostStores ?? [];
-  for (const { layout } of plans) {
+  for (const plan of plans) {
+    const { layout } = plan;
     const identity = await readStoreIdentity(realEnv.disk, layout.directory);
     if (identity === undefined) continue;
     if (BigInt(identity.clusterId) !== pd.clusterId)
       throw new ConfigError(`${layout.directory} belongs to cluster ${identity.clusterId}, not ${pd.clusterId}`);
-    if (abandoned.includes(identity.storeId))
-      throw new ConfigError(`${layout.directory} holds a store that an unsafe recovery has abandoned: move it away`);
+    if (abandoned.includes(identity.storeId)) throw unmovedDataError(plan);
+    if (!drainedStores.includes(identity.storeId) && (await isRemoved(pd, plan))) throw unmovedDataError(plan);
   }
 }
 
+/** Adds the leaving stores to those of an interrupted attempt. Call `refuseUnmovedData` first. */
+async function storesToDrain(leaving: readonly LocalNodePlan[], { drainedStores = [] }: Topology): Promise<number[]> {
+  const storeIds = await Promise.all(leaving.map(storeIdOf));
+  return [...new Set([...drainedStores, ...storeIds.filter((storeId) => storeId !== undefined)])];
+}
+
 /** Returns whether the node has a store, after erasing one that an earlier attempt has emptied. */
-async function settleEarlierAttempt(pd: GrpcPdClient, plan: LocalNodePlan): Promise<boolean> {
+async function settleEarlierAttempt(
+  pd: GrpcPdClient,
+  plan: LocalNodePlan,
+  { drainedStores = [] }: Topology,
+): Promise<boolean> {
   const storeId = await storeIdOf(plan);
-  if (storeId !== undefined && (await cancelRemoval(pd, storeId))) return true;
+  if (storeId !== undefined) {
+    if (await cancelRemoval(pd, storeId)) return true;
+    if (!drainedStores.includes(storeId)) throw unmovedDataError(plan);
+  }
   await eraseLocalNode(realEnv.disk, plan.layout.directory);
   return false;
 }
@@ -125,12 +151,11 @@ async function untilEmptied(
 /** If PD refuses or stalls, the nodes stay, and the next start runs as many as the directory has. */
 async function removeStores(
   pd: GrpcPdClient,
-  server: PlannedServer,
+  { directory, topology: former }: Pick<Layout, 'directory' | 'topology'>,
   leaving: readonly LocalNodePlan[],
   group: NodeGroup,
   say: Say,
 ): Promise<void> {
-  const { directory, topology: former } = server.layout;
   const storeIds = await Promise.all(leaving.map(async (plan) => defined(await storeIdOf(plan), 'a store has an id')));
   try {
     for (const storeId of storeIds) await pd.ask({ kind: 'remove-store', storeId });
@@ -153,18 +178,19 @@ export async function drainNodes(server: PlannedServer, group: NodeGroup, say: S
   const stores = Math.min(topology.stores, keptNodes);
   await withPd(config, endpoints, async (pd) => {
     await refuseMissingStores(pd, drainPlans);
-    await refuseUnmovedData(pd, drainPlans);
-    await writeTopology(realEnv.disk, directory, { ...former, stores, keptNodes, isDraining: true });
+    await refuseUnmovedData(pd, drainPlans, former);
+    const marked = { ...former, drainedStores: await storesToDrain(drainPlans.slice(keptNodes), former) };
+    await writeTopology(realEnv.disk, directory, { ...marked, stores, keptNodes, isDraining: true });
     const others: NodeProcess[] = [];
     for (const plan of drainPlans.slice(1))
-      if (await settleEarlierAttempt(pd, plan))
+      if (await settleEarlierAttempt(pd, plan, former))
         others.push(group.spawn(plan, describeLocalStore, () => isRemoved(pd, plan).catch(recoverWith(() => false))));
     await Promise.all(others.map((node) => node.open(endpoints)));
     await Promise.all([first, ...others].map((node) => node.proceed()));
     const leaving = drainPlans.slice(keptNodes).filter((plan) => others.some((node) => node.plan === plan));
     if (leaving.length > 0)
       say(`moving the data of ${former.nodes} local nodes to ${keptNodes}; clients can connect after that`);
-    await removeStores(pd, server, leaving, group, say);
+    await removeStores(pd, { directory, topology: marked }, leaving, group, say);
   });
 }
 

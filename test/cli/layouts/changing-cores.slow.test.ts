@@ -6,6 +6,8 @@ import { readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import type { StoreResponse } from '../../../pd/index.ts';
+import { eventually } from '../../upgrade/followers.ts';
 import { Run, type Site } from '../node/node-sites.ts';
 import { assertIntact, openFixture, spreadRegions, storesAfterStart } from './stored-layouts.ts';
 
@@ -70,4 +72,18 @@ test('the number of cores is lowered and raised again, unless PD needs more stor
   await site.server(['--cores', '2']).ready();
   await spreadRegions(site);
   await assertIntact(site);
+});
+
+test('the number of cores is lowered once the folder of a store that was removed by hand is gone', async (context) => {
+  const site = await openFixture(context, 'cores');
+  const ctl = (...words: readonly string[]): Promise<string> =>
+    new Run(['ctl', '--json', '--pd', `127.0.0.1:${site.sqlPort + 10}`, ...words]).succeeds();
+  await site.server().ready();
+  const { storeId } = JSON.parse(await readFile(join(site.directory, 'store-2', 'STORE'), 'utf8')) as StoreResponse;
+  await ctl('store', 'remove', `${storeId}`);
+  await eventually(async () => assert.match(await ctl('stores'), /tombstone/));
+  await site.end('SIGTERM');
+  await site.server(['--cores', '1']).fails(/store-2 holds a store .*`shoal ctl` has removed: move it away/);
+  await rm(join(site.directory, 'store-2'), { recursive: true });
+  assert.equal(await storesAfterStart(site, '--cores', '1'), 1);
 });

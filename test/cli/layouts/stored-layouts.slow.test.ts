@@ -9,7 +9,7 @@ import { Run, type Site } from '../node/node-sites.ts';
 import { assertIntact, IDS, openFixture, startSeparateRoles } from './stored-layouts.ts';
 
 function recover(site: Site, ...flags: readonly string[]): Run {
-  const place = ['--data-dir', site.directory, '--sql-port', `${site.sqlPort}`];
+  const place = ['--data-dir', site.directory, '--sql-port', `${site.sqlPort}`, '--status-port', `${site.statusPort}`];
   const run = new Run(['recover', ...place, ...flags]);
   site.runs.push(run);
   return run;
@@ -50,6 +50,19 @@ test('local nodes keep their binlog in log/, and continue after the loss of a fo
   await site.server().ready();
   await site.column('INSERT INTO d.t VALUES (300)');
   assert.deepEqual(await site.column('SELECT id FROM d.t'), [IDS[0], 300]);
+});
+
+test('fewer cores do not erase a folder that a recovery before the latest one has abandoned', async (context) => {
+  const site = await openFixture(context, 'cores');
+  await site.server(['--cores', '3']).ready();
+  await site.end('SIGTERM');
+  for (const name of ['store-2', 'store-3']) {
+    await rename(join(site.directory, name), join(site.directory, `aside-${name}`));
+    await recover(site, '--yes').succeeds();
+  }
+  await rename(join(site.directory, 'aside-store-2'), join(site.directory, 'store-2'));
+  await site.server(['--cores', '1']).fails(/store-2 holds a store that an unsafe recovery has abandoned/);
+  assert.ok(existsSync(join(site.directory, 'store-2', 'kv')));
 });
 
 for (const [name, binlog] of [
