@@ -114,7 +114,11 @@ async function compare(all: readonly Deployment[], workload: Workload, options: 
     for (const [at, deployment] of all.entries())
       rounds[at]!.push(await measure(deployment, workload, options.seconds));
   const deployments = all.map(({ name }, at) => {
-    const ratios = rounds[at]!.map(({ byProcess }, round) => total(byProcess) / total(rounds[0]![round]!.byProcess));
+    const ratios = rounds[at]!.map(({ byProcess }, round) => {
+      const [own, first] = [total(byProcess), total(rounds[0]![round]!.byProcess)];
+      // An idle deployment may use no measurable CPU time.
+      return own === first ? 1 : own / first;
+    });
     const ratio = median(ratios);
     return { name, ratio, ...rounds[at]![ratios.lastIndexOf(ratio)]! };
   });
