@@ -25,8 +25,9 @@ class FileContents {
   unsynced: UnsyncedWrite[] = [];
 
   constructor(contents: Uint8Array) {
-    this.durable = new FileBytes(contents.slice());
-    this.current = new FileBytes(contents.slice());
+    // The `slice` of a Buffer would not copy it.
+    this.durable = new FileBytes(new Uint8Array(contents));
+    this.current = new FileBytes(new Uint8Array(contents));
   }
 
   change(write: UnsyncedWrite): void {
