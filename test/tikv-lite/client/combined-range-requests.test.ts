@@ -192,7 +192,7 @@ for (const [name, request] of [
       // The first prewrite is rejected after the reply has arrived, so the commit builds another one.
       let isFirst = true;
       own.wire.call = (...args) => {
-        if (args[2] !== 'prewrite' || !isFirst) return call(...args).finally(() => isPrewriting);
+        if (args[2] !== 'prewrite' || !isFirst) return call(...args).then((reply) => isPrewriting.then(() => reply));
         isFirst = false;
         resolve();
         return abandoned.then(() => Promise.reject(new StoreUnreachableError(args[0], 'the store is down', false)));
