@@ -6,6 +6,7 @@
 import { withTimeout } from '../base/index.ts';
 import { sqlErrors } from '../engine/index.ts';
 import { BINLOG_STALLED_TEXT } from '../sql/index.ts';
+import { ChangesCollectedError } from '../tikv-lite/index.ts';
 import { MAIN_LOG } from './files/log-names.ts';
 import type { Pipeline, PipelineOptions } from './pipeline.ts';
 import { stalledLogError } from './serve/lag-errors.ts';
@@ -26,7 +27,11 @@ export function servePipeline(pipeline: Pipeline, { env, storage }: PipelineOpti
     const stalled = new Promise<false>((resolve) => {
       stopWatching = files.onEventsAppended(() => files.isStalled && resolve(false));
     });
-    const reached = Promise.race([pipeline.catchUpTo(ts).then(() => true), stalled]);
+    const caughtUp = pipeline.catchUpTo(ts).catch((error: unknown) => {
+      if (!pipeline.isClosed || error instanceof ChangesCollectedError) throw error;
+      throw sqlErrors.binlogLoggingImpossible(`${subject} is being reopened; try again`);
+    });
+    const reached = Promise.race([caughtUp.then(() => true), stalled]);
     const outcome = await withTimeout(timers, CATCH_UP_TIMEOUT_MS, reached).finally(stopWatching);
     if (outcome === false) throw stalledLogError(subject);
     if (outcome === undefined) throw sqlErrors.binlogLoggingImpossible(`${subject} ${reasonForLag(pipeline)}`);
