@@ -122,6 +122,11 @@ async function jumpClock(life: Life): Promise<void> {
   );
   await server.shiftClock(0);
   await until('the correction', async () => !(await isAhead()));
+  // Until the server has measured the skew, its upload seems to have reached every moment of the next weeks.
+  await until('the measurement of the skew', async () => {
+    const [status] = await server.rows('SHOW BACKUP LOGS STATUS');
+    return (await server.value(`SELECT '${status?.['Shipped_until']}' < NOW() + INTERVAL 1 DAY`)) === '1';
+  });
 }
 
 /** The server is lost. Its replacement may be given the backup command before anybody restores. */
