@@ -457,6 +457,8 @@ export class Catalog implements CoordinatedCatalog {
     // A transaction keeps its metadata locks until its XA record lists them, so none can slip between the two checks.
     const unlessPrepared = async (): Promise<{ readonly result: T } | undefined> => {
       if (tableIds.length > 0 && (await isHeldByXa(this.#storage, conflicts))) return undefined;
+      // Another gateway may have dropped a table and restored it again while this one waited for the lock.
+      if (tableIds.some((id) => this.#snapshot.tableById(id) === undefined)) await this.versions.catchUp();
       const tables = tableIds.flatMap((id) => this.#snapshot.tableById(id) ?? []);
       return { result: await this.ids.whileDrained(tables, change) };
     };
