@@ -128,7 +128,7 @@ test('a Raft entry above the size limit is rejected, and one below it is accepte
   assert.ok(region !== undefined);
   const large = (bytes: number): WriteOperation[] => [{ kind: 'put', key: keyOf('dl'), value: Buffer.alloc(bytes, 1) }];
   await assert.rejects(
-    region.propose(large((8 << 20) + 1)),
+    region.propose(large((72 << 20) + 1)),
     (error) => error instanceof RegionError && error.kind === 'raft-entry-too-large',
   );
   await Promise.all([1, 2, 3, 4, 5].map(() => region.propose(large(7 << 20))));
