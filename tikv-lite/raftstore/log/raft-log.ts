@@ -50,6 +50,9 @@ export class RaftLog {
   /** The size of the newest checkpoint, as an estimate for the next. */
   #checkpointBytes = 0;
   readonly #recycledPaths: string[] = [];
+  /** Closed segments whose files remain, oldest first. Skipping one after a disk error would leave a gap in the log. */
+  readonly #deadSegments: Segment[] = [];
+  #isDropInterrupted = false;
   readonly #writer = new ByteWriter(MAX_RETAINED_BUFFER_BYTES / 4);
   #spareSegment: Segment | undefined;
   #spareSegmentCreation: Promise<void> | undefined;
@@ -222,21 +225,30 @@ export class RaftLog {
 
   /** Removes the oldest segments that are no longer needed and returns their number. Rejects with DiskError. */
   async dropDeadSegments(): Promise<number> {
-    const dead: Segment[] = [];
+    const { disk, directory, segmentBytes } = this.#options;
+    const dead = this.#deadSegments;
+    // An earlier call may have failed before its last removal was durable.
+    const wasInterrupted = this.#isDropInterrupted;
+    this.#isDropInterrupted = true;
+    if (wasInterrupted) await disk.syncDirectory(directory);
+    const dropped: Segment[] = [];
     while (this.#segments.length > 1 && this.#isSegmentObsolete(this.#segments[0]!)) {
-      dead.push(this.#segments.shift()!);
+      dropped.push(this.#segments.shift()!);
     }
-    for (const segment of dead) {
-      await segment.file.close();
-      if (this.#recycledPaths.length < MAX_RECYCLED_FILES && segment.sizeBytes === this.#options.segmentBytes) {
+    dead.push(...dropped);
+    await Promise.all(dropped.map(({ file }) => file.close()));
+    for (let segment = dead[0]; segment !== undefined; segment = dead[0]) {
+      if (this.#recycledPaths.length < MAX_RECYCLED_FILES && segment.sizeBytes === segmentBytes) {
         const path = `${segment.path}.old`;
-        await this.#options.disk.rename(segment.path, path);
+        await disk.rename(segment.path, path);
         this.#recycledPaths.push(path);
-      } else await this.#options.disk.remove(segment.path);
+      } else await disk.remove(segment.path);
+      dead.shift();
       // If only a later removal survived a power cut, the gap would look like a lost segment.
-      await this.#options.disk.syncDirectory(this.#options.directory);
+      await disk.syncDirectory(directory);
     }
-    return dead.length;
+    this.#isDropInterrupted = false;
+    return dropped.length;
   }
 
   /** Creates a spare segment in the background. A failure is kept in `spareFailure` until a later call succeeds. */
