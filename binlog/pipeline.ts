@@ -17,8 +17,10 @@ import {
 import {
   type BinlogSettings,
   type BinlogStart,
+  binlogSettingsKey,
   binlogStartKey,
   databasesAt,
+  decodeBinlogSettings,
   gatewayRecords,
   readInternedSettings,
   readRetainingSlots,
@@ -93,6 +95,8 @@ export async function openLogFiles(
     startTs: BigInt(start.after) as Ts,
     settings,
     reaches: (ts) => hasHistorySince(storage, ts),
+    // A side log derives its settings from those of the main binlog.
+    settingsAt: options.name === undefined ? (ts) => readSettingsAt(storage, ts) : undefined,
     // Only the main binlog has replication slots.
     slots: options.name === undefined ? () => readRetainingSlots(storage) : undefined,
   });
@@ -188,6 +192,17 @@ export class Pipeline {
     this.#subscription.close();
     await this.#emitter.close();
     await this.files.close();
+  }
+}
+
+/** Returns undefined if there were none, or if they have been garbage collected. */
+async function readSettingsAt(storage: Storage, ts: Ts): Promise<BinlogSettings | undefined> {
+  try {
+    const record = await storage.snapshot(ts).get(binlogSettingsKey);
+    return record && decodeBinlogSettings(record);
+  } catch (error) {
+    if (error instanceof TransactionError && error.kind === 'snapshot-too-old') return undefined;
+    throw error;
   }
 }
 

@@ -21,6 +21,8 @@ export interface LogWithoutCheckpoint extends LogDirectory {
   readonly startTs: Ts;
   /** The settings in effect at `startTs`. They are ignored if a checkpoint exists. */
   readonly settings: BinlogSettings;
+  /** Returns the settings in effect at a later time, if they are known. The files do not show them. */
+  readonly settingsAt?: ((ts: Ts) => Promise<BinlogSettings | undefined>) | undefined;
 }
 
 /** Returns undefined if no file up to `lastFile` contains a transaction committed since the binlog started. */
@@ -39,7 +41,8 @@ export async function findCheckpoint(
     found = last.checkpoint;
     if (found.sequence > 0) break;
   }
-  return found === undefined || found.ts < binlogBeginTs(log.start) ? undefined : found;
+  if (found === undefined || found.ts < binlogBeginTs(log.start)) return undefined;
+  return { ...found, settings: (await log.settingsAt?.(found.ts)) ?? found.settings };
 }
 
 interface LastPosition {

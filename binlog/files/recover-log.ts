@@ -94,7 +94,7 @@ async function regenerateDamagedLog(
 /** A checkpoint that is older than the store's history may be an old copy. The events after it must then be kept. */
 async function newestCheckpoint(options: RecoverOptions, saved: Checkpoint): Promise<Checkpoint> {
   if ((await options.reaches?.(saved.ts)) !== false) return saved;
-  const found = await findCheckpoint(options);
+  const found = await findCheckpoint({ ...options, settings: saved.settings });
   return found !== undefined && found.ts > saved.ts ? found : saved;
 }
 
