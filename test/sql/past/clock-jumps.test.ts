@@ -169,7 +169,6 @@ test('after a clock jump, a restore to a wall-clock time is refused, but one to 
   const wall = movableWallClock(t);
   const disk = new MemoryDisk();
   await using old = await openBackedServer(disk, '11111111-2222-4333-8444-555555555555');
-  await using fresh = await openBackedServer(disk, '99999999-2222-4333-8444-555555555555');
   const target = "'local:///backup'";
   for (const text of ['CREATE DATABASE d', 'CREATE TABLE d.t (id INT PRIMARY KEY)', `BACKUP LOGS TO ${target}`])
     await old.sql.query(text);
@@ -188,6 +187,8 @@ test('after a clock jump, a restore to a wall-clock time is refused, but one to 
   await old.sql.query('DELETE FROM d.t');
   while (((await old.backups.logStatus())?.reachedMs ?? 0) <= physicalMsOf(tso) + 1)
     await old.sql.query('DO SLEEP(0.02)');
+  // It shares the clock, so a timestamp that it took during the jump would put it ahead too.
+  await using fresh = await openBackedServer(disk, '99999999-2222-4333-8444-555555555555');
   await assert.rejects(
     fresh.sql.query(`RESTORE DATABASE * FROM ${target} RESTORED_TS = '${moment}'`),
     /clock jump.*TSO/,
