@@ -37,6 +37,8 @@ export class Scheduler {
   /** Low-priority tasks wait one after the other, so that their delays add up. */
   #lowPriorityQueueTail: Promise<void> = Promise.resolve();
   #lastRequestMs = Number.NEGATIVE_INFINITY;
+  /** The latest time at which a request began that has been answered. */
+  #newestAnsweredRequestMs = Number.NEGATIVE_INFINITY;
   #priorityWork = new Set<object>();
   #isDispatchDue = false;
   #throttleTimer: TimerHandle | undefined;
@@ -148,6 +150,16 @@ export class Scheduler {
   /** Records that a client has sent a request. */
   noteRequest(): void {
     this.#lastRequestMs = this.#clock.monotonicMs();
+  }
+
+  /** Records that the request which a client sent at `beganMs` has been answered. */
+  noteAnswer(beganMs: number): void {
+    if (beganMs > this.#newestAnsweredRequestMs) this.#newestAnsweredRequestMs = beganMs;
+  }
+
+  /** Tells work that began at `beganMs` whether shorter requests run beside it: one began later and has been answered. */
+  hasOvertaken(beganMs: number): boolean {
+    return this.#newestAnsweredRequestMs > beganMs;
   }
 
   /** Registers short work that a client waits for. The caller must call the returned function once, when the work ends. */

@@ -34,11 +34,18 @@ const WORK_BEFORE_KILL_MS = 100;
 /** A region's lease lasts 900 ms and is renewed every 200 ms. PD's lasts 800 ms. */
 const MAX_BLOCKED_MS = 600;
 const BULK_INSERT_MS = 6000;
-/**
- * A small statement may wait for as long as this many INSERTs take, so that the bound holds on a slow machine too. A
- * server that gives each step of a small statement only one turn between two INSERTs falls ever further behind.
- */
-const MAX_P99_IN_INSERTS = 3;
+/** The bounds on the p99 of small statements are multiples of one INSERT's time, so that they hold on a slow machine too. */
+const BULK_INSERTS: readonly BulkInserts[] = [
+  // A server that gives each step of a small statement only one turn between two INSERTs falls ever further behind.
+  { rows: 1000, maxP99InInserts: 3 },
+  // mysqldump writes statements of this size. A server that commits one without yielding exceeds the bound.
+  { rows: 10_000, maxP99InInserts: 1 / 3 },
+];
+
+interface BulkInserts {
+  readonly rows: number;
+  readonly maxP99InInserts: number;
+}
 
 interface Ended {
   readonly code: string | undefined;
@@ -147,19 +154,21 @@ class Neighbours {
   }
 
   /** The small statements arrive at a fixed rate, so a server that cannot keep up with them builds a queue. */
-  async besideBulkInserts(): Promise<void> {
+  async besideBulkInserts({ rows, maxP99InInserts }: BulkInserts): Promise<void> {
     const heavy = await this.connect();
-    await heavy.query('USE neighbour; CREATE TABLE inserted LIKE big');
+    await heavy.query(`USE neighbour; CREATE TABLE inserted${rows} LIKE big`);
     const probe = await Probe.start({ host: this.#server.host, port: this.#server.sqlPort });
     const startedAtMs = performance.now();
     let batches = 0;
-    while (performance.now() - startedAtMs < BULK_INSERT_MS) await insertBatch(heavy, 'inserted', batches++);
+    while (performance.now() - startedAtMs < BULK_INSERT_MS)
+      await insertBatch(heavy, `inserted${rows}`, batches++, rows);
     const insertMs = (performance.now() - startedAtMs) / batches;
     const { latencies, failures } = await probe.stop();
     await heavy.end();
     const { p99 } = summarize(latencies.flat());
     const found = `a p99 of ${p99.toFixed(0)} ms and ${failures} errors, an INSERT took ${insertMs.toFixed(0)} ms`;
-    await this.#report('latency beside bulk-inserts', failures === 0 && p99 <= MAX_P99_IN_INSERTS * insertMs, found);
+    const isRight = failures === 0 && p99 <= maxP99InInserts * insertMs;
+    await this.#report(`latency beside bulk-inserts of ${rows} rows`, isRight, found);
   }
 
   /** `prepare` is not killed. */
@@ -272,7 +281,7 @@ try {
     await neighbours.killed('lock-wait of a DROP', '', 'DROP TABLE changed');
     await setup.query('ROLLBACK');
   }
-  if (isWanted('bulk-inserts')) await neighbours.besideBulkInserts();
+  if (isWanted('bulk-inserts')) for (const inserts of BULK_INSERTS) await neighbours.besideBulkInserts(inserts);
   for (const work of WORKS) if (isWanted(work.name)) await neighbours.beside(work);
   await setup.end();
 } finally {

@@ -18,10 +18,15 @@ export interface Work {
   readonly isEndless?: boolean;
 }
 
-/** Inserts the thousand rows of a batch into a table like `big`, with one statement. */
-export async function insertBatch(connection: Connection, table: string, batch: number): Promise<void> {
-  const rows = Array.from({ length: ROWS_PER_INSERT }, (_, i) => {
-    const id = batch * ROWS_PER_INSERT + i + 1;
+/** Inserts the rows of a batch into a table like `big`, with one statement. */
+export async function insertBatch(
+  connection: Connection,
+  table: string,
+  batch: number,
+  size = ROWS_PER_INSERT,
+): Promise<void> {
+  const rows = Array.from({ length: size }, (_, i) => {
+    const id = batch * size + i + 1;
     const k = Math.imul(id, 2654435761) >>> 8;
     return [id, k % 5000, `${k} ${FILL}`];
   });

@@ -351,6 +351,7 @@ export class ClientTransaction extends UnionReader implements Transaction {
       writesNewKeys: this.#writesNewKeys,
       addsData: this.#addsData,
       hasUnlockedInserts: this.#hasUnlockedInserts,
+      wasOvertaken: this.#context.timers.scheduler.hasOvertaken(this.startedMs),
       isPrepared,
       recordPrepared,
       movesNotes: !isPrepared && this.#context.traits.movesNotes && this.#locks.features.has('notes-beside-rows'),

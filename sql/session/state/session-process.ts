@@ -296,7 +296,10 @@ export class SessionProcess implements Process {
     this.turn = undefined;
     const endedMs = this.#session.env.clock.monotonicMs();
     const isStatement = this.#command === 'Query' || this.#command === 'Execute';
-    if (isStatement && this.connectionId !== INTERNAL_CONNECTION_ID) this.#recordStatementSummary(endedMs, error);
+    if (isStatement && this.connectionId !== INTERNAL_CONNECTION_ID) {
+      this.#recordStatementSummary(endedMs, error);
+      this.#session.env.timers.scheduler.noteAnswer(this.sinceMs);
+    }
     if (error !== undefined && this.connectionId !== INTERNAL_CONNECTION_ID) this.#countError(error);
     this.#command = 'Sleep';
     this.#sqlText = undefined;

@@ -60,6 +60,29 @@ async function seen(insert: string, inside: boolean): Promise<unknown> {
   return { answer, warnings, last, next: lastInsertId, found: found.map((result) => result.rows) };
 }
 
+test('an INSERT of many rows commits in batches only beside short statements', async (t) => {
+  await sql.query('CREATE TABLE s (id INT PRIMARY KEY)');
+  const other = SqlHarness.over(layer, 2);
+  const writes = t.mock.method(store.engine, 'write');
+  const writesOfInsert = async (first: number, count: number, isAlone: boolean): Promise<number> => {
+    writes.mock.resetCalls();
+    let isOver = false;
+    const ids = Array.from({ length: count }, (_, i) => `(${first + i})`).join();
+    const inserted = sql.query(`INSERT INTO s VALUES ${ids}`).finally(() => (isOver = true));
+    const ask = async (): Promise<void> => {
+      while (!isAlone && !isOver) await other.query('SELECT 1').then(() => yieldNow(realEnv.timers));
+    };
+    await Promise.all([inserted, ask()]);
+    return writes.mock.callCount();
+  };
+  assert.ok((await writesOfInsert(0, 20_000, true)) < 20_000 / 4096);
+  assert.ok((await writesOfInsert(20_000, 20_000, false)) >= 20_000 / 4096);
+  assert.ok((await writesOfInsert(40_000, 40_000, false)) >= 40_000 / 4096);
+  await assert.rejects(writesOfInsert(-19_999, 20_000, false), /Duplicate entry '0' for key 's.PRIMARY'/);
+  assert.deepEqual((await sql.query('SELECT COUNT(*), MIN(id) FROM s')).rows, [['80000', '0']]);
+  await other.session.close();
+});
+
 const STATEMENTS: Readonly<Record<string, string>> = {
   'no duplicates': `INSERT INTO t VALUES ${rows()}`,
   'generated ids': `INSERT INTO t (u) VALUES ${Array.from({ length: 40 }, (_, i) => `(${i})`).join()}`,

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { type Key, type KeyRange, realEnv, type Ts } from '../../../base/index.ts';
 import {
   clusterViewOf,
+  type KvEngine,
   MemoryEngine,
   openStandaloneStore,
   openStorage,
@@ -46,6 +47,7 @@ export async function openMemoryStore({ recordsOrder = false, isTikvOnly = false
   const storage = await openStorage({ host: lone.node.host, oracle: lone.pd, clock, timers, recordsOrder });
   return {
     storage,
+    engine: engine as KvEngine,
     cluster: clusterViewOf(lone.pd),
     feed: lone.feed,
     pd: lone.pd,

@@ -87,11 +87,12 @@ test('the planner chooses the protocol and its fallback from the facts and the c
 });
 
 test('only unlocked inserts in a single process are small beyond 4,096 keys', () => {
-  const limits = (hasUnlockedInserts: boolean, isPrepared: boolean): number[] =>
-    STORES.map((stores) => maxSmallKeys({ hasUnlockedInserts, isPrepared }, stores));
+  const limits = (hasUnlockedInserts: boolean, isPrepared: boolean, wasOvertaken = false): number[] =>
+    STORES.map((stores) => maxSmallKeys({ hasUnlockedInserts, isPrepared, wasOvertaken }, stores));
   assert.deepEqual(limits(true, false), [49_152, 4096, 4096]);
   assert.deepEqual(limits(false, false), [4096, 4096, 4096]);
   assert.deepEqual(limits(true, true), [4096, 4096, 4096]);
+  assert.deepEqual(limits(true, false, true), [4096, 4096, 4096]);
 });
 
 test('a commit neither changes its outcome nor skips a phase', () => {

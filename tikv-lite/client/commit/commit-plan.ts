@@ -114,10 +114,18 @@ function hasLongValue({ longestValueBytes }: CommitFacts): boolean {
   return longestValueBytes > MAX_REMOTE_VALUE_BYTES;
 }
 
-/** Returns the number of keys up to which a transaction is small. Unlocked inserts need few lookups, so more may fit. */
-export function maxSmallKeys(
-  { hasUnlockedInserts, isPrepared }: { readonly hasUnlockedInserts: boolean; readonly isPrepared: boolean },
-  stores: CommitCapabilities,
-): number {
-  return hasUnlockedInserts && !isPrepared ? stores.maxSmallInsertKeys : MAX_SMALL_TRANSACTION_KEYS;
+export interface SizeFacts {
+  readonly hasUnlockedInserts: boolean;
+  readonly isPrepared: boolean;
+  /** Other clients' statements have begun and ended since the transaction began. */
+  readonly wasOvertaken: boolean;
+}
+
+/**
+ * Returns the number of keys up to which a transaction is small. Unlocked inserts need few lookups, so more may fit. Such
+ * a commit saves CPU time, but cannot yield, so it is not used beside the short statements of other clients.
+ */
+export function maxSmallKeys(facts: SizeFacts, stores: CommitCapabilities): number {
+  const mayBlock = facts.hasUnlockedInserts && !facts.isPrepared && !facts.wasOvertaken;
+  return mayBlock ? stores.maxSmallInsertKeys : MAX_SMALL_TRANSACTION_KEYS;
 }

@@ -26,6 +26,8 @@ export interface CommittingTransaction extends Writes, TransactionStart {
   readonly addsData?: boolean | undefined;
   /** The commit does not wait for locks. It fails with 'write-conflict' if a key exists or is locked. */
   readonly hasUnlockedInserts: boolean;
+  /** See `SizeFacts`. */
+  readonly wasOvertaken: boolean;
   /**
    * Other transactions may write the same unlocked keys, so a commit_ts computed by a store could be below one of
    * theirs.
