@@ -129,15 +129,22 @@ export class IdAllocator {
 
   /* ---------------------------------------------------------------- DDL */
 
-  /** Runs `change`, during which the caller keeps the tables without writers on all gateways. */
-  async whileDrained<T>(tables: readonly TableInfo[], change: () => Promise<T>): Promise<T> {
+  /**
+   * Runs `change`, during which the caller keeps `tableIds` without writers on all gateways. `tables` are those of them
+   * that exist. A dropped table gave its ids back when it was dropped, and may be restored while `change` runs.
+   */
+  async whileDrained<T>(
+    tableIds: readonly number[],
+    tables: readonly TableInfo[],
+    change: () => Promise<T>,
+  ): Promise<T> {
     for (const table of tables) if (table.columns.some(generatesIds)) await this.release(table);
     const drained = this.#drainedTableIds;
-    drained.push(...tables.map(({ id }) => id));
+    drained.push(...tableIds);
     try {
       return await change();
     } finally {
-      for (const { id } of tables) drained.splice(drained.indexOf(id), 1);
+      for (const id of tableIds) drained.splice(drained.indexOf(id), 1);
     }
   }
 

@@ -460,7 +460,7 @@ export class Catalog implements CoordinatedCatalog {
       // Another gateway may have dropped a table and restored it again while this one waited for the lock.
       if (tableIds.some((id) => this.#snapshot.tableById(id) === undefined)) await this.versions.catchUp();
       const tables = tableIds.flatMap((id) => this.#snapshot.tableById(id) ?? []);
-      return { result: await this.ids.whileDrained(tables, change) };
+      return { result: await this.ids.whileDrained(tableIds, tables, change) };
     };
     for (;;) {
       const timeoutMs = Math.max(0, deadlineMs - this.clock.monotonicMs());
