@@ -56,8 +56,8 @@ async function routeDdl(statement: SchemaChange, run: DdlDispatchOptions): Promi
   const [told, source] = statementToRecord(rest, statement, run);
   const usesTemporary = usesTemporaryTables(statement, run);
   const job = jobRecorderOf(told, { source, statement: context }, run.catalog.gatewayId, usesTemporary);
-  const outcome = await withDdlLocks(rest, run.catalog, context, (withoutWriters) => {
-    const current = { ...clusterContext(run), job, withoutWriters };
+  const outcome = await withDdlLocks(rest, run.catalog, context, (held) => {
+    const current = { ...clusterContext(run), job, ...held };
     return executeDdl(rest, current, (table, columns, select) => {
       const session = { environment: current.environment, context, view: sessionViewForCopy(table, run) };
       return copyIntoTable(run.catalog, session, table, columns, select);

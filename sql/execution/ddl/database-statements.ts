@@ -8,6 +8,7 @@ import { checkReplicaCount, columnarReplicasOf, withColumnarReplicas } from '../
 import { givenOrCurrentDatabase } from '../../statement/default-database.ts';
 import { logColumnarReplicas, logDatabaseChange } from './compatibility/logged-table.ts';
 import {
+  changeNamedTables,
   changeSchema,
   charsetCollation,
   collationOf,
@@ -95,7 +96,7 @@ async function setColumnarReplicas(context: DdlContext, name: string, count: num
 /** Returns the number of dropped tables, as MySQL does. */
 export async function dropDatabase(context: DdlContext, node: ddl.DropDatabase): Promise<number> {
   const name = node.name.name;
-  return changeSchema(context, async (schema): Promise<number> => {
+  return changeNamedTables(context, async (schema): Promise<number> => {
     if (!schema.snapshot.hasDatabase(name)) {
       throwOrAddNote(node.ifExists, context, sqlErrors.dbDropExists(name));
       return 0;

@@ -51,6 +51,8 @@ export interface DdlContext {
   readonly policies?: Policies | undefined;
   /** Runs `change` while the statement's tables have no writers. Absent if there can be none. */
   readonly withoutWriters?: (<T>(change: () => Promise<T>) => Promise<T>) | undefined;
+  /** See `HeldDdlLocks`. Absent if the statement takes no locks. */
+  readonly requireLocked?: ((snapshot: SchemaEdit['snapshot']) => void) | undefined;
 }
 
 /** Returns the variant of a collation that a new column uses. */
@@ -80,6 +82,17 @@ export function changeSchema<T>(
   edit: (schema: SchemaEdit) => ValueOrPromise<T>,
 ): Promise<T> {
   return catalog.changeSchema(edit, job);
+}
+
+/**
+ * Like `changeSchema`, for the only change of a statement that looks its tables up by name. Another session may have
+ * created or restored one of them since the statement took its locks.
+ */
+export function changeNamedTables<T>(context: DdlContext, edit: (schema: SchemaEdit) => ValueOrPromise<T>): Promise<T> {
+  return changeSchema(context, (schema) => {
+    context.requireLocked?.(schema.snapshot);
+    return edit(schema);
+  });
 }
 
 /** A table's definitions before and after an ALTER TABLE. */

@@ -5,7 +5,7 @@ import { type AlterDatabase, type AlterTableAction, flashbackTarget, type TableN
 import type { QueueWait } from '../../coordination/locks/lock-queue.ts';
 import type { TableWait } from '../../coordination/locks/metadata-locks.ts';
 import type { LockWaitOptions } from '../../coordination/locks/server-locks.ts';
-import { type Catalog, TableIsChanging } from '../../schema/catalog/catalog.ts';
+import { type Catalog, NO_JOB, TableIsChanging } from '../../schema/catalog/catalog.ts';
 import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
 import type { StatementContext } from '../../statement/statement-context.ts';
 import type { SchemaChange } from '../../statement/traits.ts';
@@ -64,8 +64,7 @@ function affectsAllTables({ tiflashReplicas, options }: AlterDatabase): boolean 
   return tiflashReplicas !== undefined || options.readOnly === true;
 }
 
-function tableIds(statement: SchemaChange, catalog: Catalog, context: StatementContext): number[] {
-  const snapshot = catalog.snapshot();
+function tableIds(statement: SchemaChange, snapshot: CatalogSnapshot, context: StatementContext): number[] {
   const { kind } = statement;
   if (kind === 'drop-database' || (kind === 'alter-database' && affectsAllTables(statement))) {
     const name = statement.name?.name ?? context.currentDatabase() ?? '';
@@ -83,6 +82,13 @@ function tableIds(statement: SchemaChange, catalog: Catalog, context: StatementC
 /** Runs `change` while the statement's tables have no writers. */
 export type RunWithWritersBlocked = <T>(change: () => Promise<T>) => Promise<T>;
 
+/** What a statement needs of its locks while it runs. */
+export interface HeldDdlLocks {
+  readonly withoutWriters: RunWithWritersBlocked;
+  /** Makes the statement lock again and start over if it names a table of `snapshot` that it has not locked. */
+  requireLocked(snapshot: CatalogSnapshot): void;
+}
+
 /** Returns true for statements that decide themselves when to block writers. */
 function blocksWritersItself(statement: SchemaChange): boolean {
   const { kind } = statement;
@@ -99,12 +105,12 @@ export async function withDdlLocks<T>(
   statement: SchemaChange,
   catalog: Catalog,
   context: StatementContext,
-  change: (withoutWriters: RunWithWritersBlocked) => Promise<T>,
+  change: (held: HeldDdlLocks) => Promise<T>,
 ): Promise<T> {
   const wait = serverLockWaitOf(context);
   const deadlineMs = catalog.clock.monotonicMs() + wait.timeoutMs;
   return catalog.locks.serverLocks.runDdl(wait, () => {
-    const write = tableIds(statement, catalog, context);
+    const write = tableIds(statement, catalog.snapshot(), context);
     return context.usage.trackLocks(tableLockUses(write, 'EXCLUSIVE'), (setStatus) => {
       const queueWait: QueueWait = {
         timeoutMs: Math.max(0, deadlineMs - catalog.clock.monotonicMs()),
@@ -148,10 +154,7 @@ interface DdlLockOptions {
   readonly deadlineMs: number;
 }
 
-async function withTableLocks<T>(
-  locks: DdlLockOptions,
-  change: (withoutWriters: RunWithWritersBlocked) => Promise<T>,
-): Promise<T> {
+async function withTableLocks<T>(locks: DdlLockOptions, change: (held: HeldDdlLocks) => Promise<T>): Promise<T> {
   const { statement, catalog, context, deadlineMs } = locks;
   const { clock } = catalog;
   for (;;) {
@@ -190,7 +193,16 @@ async function withTableLocks<T>(
     const withoutWriters: RunWithWritersBlocked = (alone) => withNamedTablesLocked(locks, lockWriters, alone);
     try {
       return await withNamedTablesLocked(locks, lockDefinitions, () =>
-        blocksWritersItself(statement) ? change(withoutWriters) : withoutWriters(() => change((alone) => alone())),
+        blocksWritersItself(statement)
+          ? change({ withoutWriters, requireLocked: () => undefined })
+          : withNamedTablesLocked(locks, lockWriters, (isLocked) =>
+              change({
+                withoutWriters: (alone) => alone(),
+                requireLocked: (snapshot) => {
+                  if (!isLocked(snapshot)) throw new TableIsChanging(NO_JOB);
+                },
+              }),
+            ),
       );
     } catch (error) {
       if (!(error instanceof TableIsChanging)) throw error;
@@ -211,12 +223,14 @@ type TablesLock = <T>(ids: readonly number[], locked: () => Promise<T>) => Promi
 async function withNamedTablesLocked<T>(
   { statement, catalog, context, deadlineMs }: DdlLockOptions,
   lock: TablesLock,
-  change: () => Promise<T>,
+  change: (isLocked: (snapshot: CatalogSnapshot) => boolean) => Promise<T>,
 ): Promise<T> {
   for (;;) {
-    const ids = new Set(tableIds(statement, catalog, context));
+    const ids = new Set(tableIds(statement, catalog.snapshot(), context));
+    const isLocked = (snapshot: CatalogSnapshot): boolean =>
+      tableIds(statement, snapshot, context).every((id) => ids.has(id));
     const done = await lock([...ids], async () =>
-      tableIds(statement, catalog, context).every((id) => ids.has(id)) ? { answer: await change() } : undefined,
+      isLocked(catalog.snapshot()) ? { answer: await change(isLocked) } : undefined,
     );
     if (done !== undefined) return done.answer;
     context.evaluation.checkInterrupted();

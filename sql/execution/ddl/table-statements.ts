@@ -17,6 +17,7 @@ import { logCreatedTable, logTableLike } from './compatibility/logged-table.ts';
 import { validateForMysqlReplicas } from './compatibility/table-checks.ts';
 import { ConstraintNames, renamedTable } from './constraint-names.ts';
 import {
+  changeNamedTables,
   changeSchema,
   checkNotReadOnly,
   collationOf,
@@ -223,7 +224,7 @@ export async function dropTables(
     names.slice(0, i).some((other) => other.database === database && other.name === name),
   );
   if (twice !== undefined && !node.ifExists) throw sqlErrors.nonUniqTable(twice.name);
-  await changeSchema(context, async (schema) => {
+  await changeNamedTables(context, async (schema) => {
     const found: TableInfo[] = [];
     const missing: string[] = [];
     for (const { database, name } of names) {
@@ -281,7 +282,7 @@ export async function renameTables(
   context: DdlContext,
   pairs: readonly { readonly from: QualifiedName; readonly to: QualifiedName }[],
 ): Promise<void> {
-  await changeSchema(context, async (schema) => {
+  await changeNamedTables(context, async (schema) => {
     for (const { from, to } of pairs) {
       if (schema.table(to.database, to.name) !== undefined) throw sqlErrors.tableExists(to.name);
       const table = schema.table(from.database, from.name);
@@ -330,7 +331,7 @@ function renameReferences(schema: SchemaEdit, from: QualifiedName, to: Qualified
 /** Truncates a table by giving it a new key range. The old range is deleted later. */
 export async function truncateTable(context: DdlContext, node: ddl.TruncateTable): Promise<void> {
   const { database, name } = qualify(context, node.table);
-  const emptied = await changeSchema(context, async (schema) => {
+  const emptied = await changeNamedTables(context, async (schema) => {
     const { info } = writableDatabase(schema, context, database);
     const table = schema.table(database, name);
     if (table === undefined || table.view !== undefined) throw sqlErrors.noSuchTable(database, name);
