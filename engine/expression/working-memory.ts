@@ -12,7 +12,7 @@ import type { MemoryTracker } from './evaluation-context.ts';
 import type { CallExpression } from './expression.ts';
 
 /** Arguments up to this length, in characters or bytes, are never checked. */
-const MAX_UNCHECKED_LENGTH = 16_383;
+export const MAX_UNCHECKED_LENGTH = 16_383;
 
 interface MemoryCost {
   readonly functions: RegExp;
@@ -25,7 +25,6 @@ interface MemoryCost {
 
 const MEMORY_COSTS: readonly MemoryCost[] = [
   { functions: /^regexp/, argument: 1, bytes: 200 },
-  { functions: /^like$/, argument: 1, bytes: 64 },
   { functions: /^(?:date|time)_format$/, argument: 1, bytes: 40 },
   { functions: /^sound|^gtid_/, bytes: 40 },
   { functions: /^(?:extractvalue|updatexml)$/, argument: 1, bytes: 200 },

@@ -19,7 +19,7 @@ const LONG_TEXT = "REPEAT('a,b ', 4e6)";
 /** Calls whose intermediate results would exceed the heap. */
 const GREEDY_CALLS = [
   `SOUNDEX(${LONG_TEXT})`,
-  `'a' LIKE ${LONG_TEXT}`,
+  `${LONG_TEXT} LIKE ${LONG_TEXT}`,
   `'a' REGEXP ${LONG_TEXT}`,
   `DATE_FORMAT(NOW(), ${LONG_TEXT})`,
   `GTID_SUBSET(${LONG_TEXT}, '')`,
@@ -168,6 +168,7 @@ export const badInput: readonly Hostile[] = [
     EXHAUSTED,
   ),
   answers('a long text in latin1', `SELECT LENGTH(CONVERT(CAST(${LONG_TEXT} AS BINARY) USING latin1))`, 16e6),
+  answers('a long pattern for a short text', `SELECT 'a' LIKE ${LONG_TEXT}`, 0),
   answers('a long number', "SELECT CAST(REPEAT('9', 15e6) AS DECIMAL(3))", 999),
   answers('base64 among blanks', "SELECT LENGTH(FROM_BASE64(REPEAT('YW Jj', 3e6)))", 9e6),
   ...GREEDY_CALLS.map((call) => answers(call.replaceAll(LONG_TEXT, 'long'), `SELECT ${call}`, '', EXHAUSTED)),

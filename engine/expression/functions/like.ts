@@ -11,6 +11,7 @@ import { castComparedText } from '../cast/lossless-cast.ts';
 import { aggregateCollations } from '../collation-aggregation.ts';
 import { type CompiledNode, vectorizeBinary, vectorizeUnary, vectorizeVariadic } from '../compiled-node.ts';
 import type { FunctionDefinition } from '../definition.ts';
+import type { EvaluationContext } from '../evaluation-context.ts';
 import { type CallExpression, callOf, type Expression } from '../expression.ts';
 import { IMMUTABLE } from '../function-traits.ts';
 import { memoizeLast } from '../memoize-last.ts';
@@ -19,7 +20,7 @@ import { collationClassLikeMatcher } from '../text/class-matcher.ts';
 import { hasSurrogates } from '../text/code-points.ts';
 import { indexOfText } from '../text/find-characters.ts';
 import { ANY_CHARACTER, ANY_SEQUENCE, type Element, matchesPattern } from '../text/wildcards.ts';
-import { needsMemoryCheck } from '../working-memory.ts';
+import { checkMemoryFor, MAX_UNCHECKED_LENGTH, needsMemoryCheck } from '../working-memory.ts';
 
 type Matcher = (text: string) => boolean;
 
@@ -104,6 +105,17 @@ function generalMatcher(elements: readonly Element[], collation: Collation): Mat
   return (text) => matchesPattern(hasSurrogates(text) ? [...text] : text, elements, collation.equalCharacters);
 }
 
+/** The memory that a compiled pattern takes for each character. */
+const PATTERN_BYTES_PER_CHARACTER = 64;
+
+/** Returns true if the pattern needs more characters than the text has. It reads only as far as it must. */
+function needsLongerText(pattern: string, text: string): boolean {
+  // An escaped character outside the Basic Multilingual Plane may take four code units, and match one.
+  let allowed = 4 * text.length;
+  for (let at = 0; at < pattern.length && allowed >= 0; at++) if (pattern[at] !== '%') allowed--;
+  return allowed < 0;
+}
+
 function escapeOf(value: Datum | undefined): string {
   if (value === undefined) return '\\';
   if (value === null) return '\\';
@@ -145,12 +157,19 @@ function compileLike(call: CallExpression, args: readonly CompiledNode[]): Compi
     return vectorizeUnary(traits, args[0]!, (_context, text: Datum) => (matches(plain(text)) ? 1 : 0));
   }
   const cached = memoizeLast((source: string, sign: string) => likeMatcher(source, sign, collation));
+  const test = (context: EvaluationContext, text: string, source: string, sign: string): number => {
+    if (source.length > MAX_UNCHECKED_LENGTH) {
+      if (needsLongerText(source, text)) return 0;
+      checkMemoryFor(context.memory, PATTERN_BYTES_PER_CHARACTER * source.length);
+    }
+    return cached(source, sign)(text) ? 1 : 0;
+  };
   if (escapeIsConstant) {
-    return vectorizeBinary(traits, args[0]!, args[1]!, (_context, text: Datum, like: Datum) =>
-      cached(plain(like), constantEscape)(plain(text)) ? 1 : 0,
+    return vectorizeBinary(traits, args[0]!, args[1]!, (context, text: Datum, like: Datum) =>
+      test(context, plain(text), plain(like), constantEscape),
     );
   }
-  return vectorizeVariadic(traits, args, 'propagate', (_context, [text, like, mark]) =>
-    cached(plain(like!), escapeOf(mark))(plain(text!)) ? 1 : 0,
+  return vectorizeVariadic(traits, args, 'propagate', (context, [text, like, mark]) =>
+    test(context, plain(text!), plain(like!), escapeOf(mark)),
   );
 }
