@@ -79,6 +79,15 @@ function convertedValue(column: string, from: string, to: string, charset: strin
   // A fraction of a second without a date is out of range, like a negative number.
   if (/^(DECIMAL|DOUBLE|FLOAT)/.test(from) && /^(DATE|TIMESTAMP)/.test(to))
     return `IF(${column} < 1 AND (${column} < 0 OR ${column} >= 0.0000005), -1, ${column})`;
+  // ALTER TABLE rounds before it checks the range, and reads everything as a number for a BIT.
+  const isReal = /^(DOUBLE|FLOAT)/.test(from);
+  if (from.startsWith('DECIMAL') && /^(\w*INT|YEAR)/.test(to)) return `IF(ROUND(${column}) = 0, 0, ${column})`;
+  if ((isReal && to === 'YEAR') || (to.startsWith('BIT') && !/^(\w*INT|DECIMAL)/.test(from)))
+    return `CAST(${column} AS SIGNED)`;
+  if ((isReal || from === 'YEAR') && /CHAR|TEXT|BINARY|BLOB/.test(to)) return `CONCAT(${column})`;
+  if (from.startsWith('BIT') && /TEXT|BLOB/.test(to)) return column;
+  const [isFromTime, isToTime] = [from, to].map((type) => /^TIME(\(|$)/.test(type));
+  if (isFromTime !== isToTime && [from, to].every((type) => /^(DATE|TIME)/.test(type))) return column;
   if (isMember && isToNumber) return `${column} + 0`;
   if (from.startsWith('YEAR') && /^(TIME|DATE)/.test(to)) return `${column} + 0`;
   if (from.startsWith('DATETIME') && /^\w*INT/.test(to))
@@ -86,11 +95,11 @@ function convertedValue(column: string, from: string, to: string, charset: strin
   if (from.startsWith('TIME') && /^\w*INT/.test(to)) return `CAST(${column} AS SIGNED)`;
   // MySQL stores the zero date for a JSON column that holds no date, but NULL for the result of a function.
   if (from === 'JSON' && /^(DATE|TIMESTAMP)/.test(to)) return column;
-  if (from === 'JSON') return /^TIME(\(|$)/.test(to) ? `JSON_UNQUOTE(${column})` : `JSON_EXTRACT(${column}, '$')`;
+  if (from === 'JSON') return isToTime ? `JSON_UNQUOTE(${column})` : `JSON_EXTRACT(${column}, '$')`;
   if (to === 'JSON' && /^(\w*INT|DECIMAL|DOUBLE|FLOAT)/.test(from)) return `CONCAT(${column})`;
   // MySQL misreads numbers in utf16.
   if (/CHAR|TEXT/.test(from) && !/CHAR|TEXT|BINARY|BLOB/.test(to)) return `CONVERT(${column} USING utf8mb4)`;
-  if (/^TIME(\(|$)/.test(from) && to === 'YEAR') return `IF(${column} IS NULL, NULL, YEAR(NOW()))`;
+  if (isFromTime && to === 'YEAR') return `IF(${column} IS NULL, NULL, YEAR(NOW()))`;
   if (/^(DATE|TIME)/.test(from) && to === 'YEAR') return `YEAR(${column})`;
   if (/^(DATE|TIME)/.test(from) && isToNumber) return `${column} + 0`;
   return isMember ? `CONCAT(${column})` : `COALESCE(${column})`;

@@ -402,6 +402,11 @@ const ALTERATIONS: readonly Example[] = [
     table: ['c1 INT', '20200102', '128'],
     conditions: LENIENT,
   },
+  {
+    kind: 'alter-as-insert',
+    sql: 'ALTER TABLE r1 MODIFY c1 BIGINT UNSIGNED NULL',
+    table: ['c1 DECIMAL(30,10)', '18446744073709551498', '-0.0000000001', '-1'],
+  },
   { kind: 'alter-as-insert', sql: 'ALTER TABLE r1 MODIFY c1 INT NULL', table: ['c1 JSON', "'1'", "'[1]'"] },
   { kind: 'alter-as-insert', sql: 'ALTER TABLE r1 MODIFY c1 YEAR NULL', table: ['c1 DATE', "'2020-01-02'"] },
   {
