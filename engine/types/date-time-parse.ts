@@ -187,9 +187,7 @@ class DateTimeScanner {
       if (isSpace(this.#currentCharCode()) && field !== DAY_FIELD) break;
       this.#textOffset++;
     }
-    if (this.#textOffset > start && isDigit(this.#currentCharCode())) return true;
-    this.#textOffset = start;
-    return false;
+    return this.#textOffset > start && isDigit(this.#currentCharCode());
   }
 
   #readFraction(): void {

@@ -28,34 +28,49 @@ export function floatCastText(value: number): string {
   return floatTextInWidth(value, FLOAT_CAST_WIDTH);
 }
 
-/** Formats a double with as many digits as fit into `width` characters. Returns undefined if not even one fits. */
-export function doubleTextInWidth(value: number, width: number): string | undefined {
+/**
+ * Formats a double for a column of `width` characters, in the notation that keeps more digits. The text is longer than
+ * that if nothing fits. `overflows` is also set if the exponent leaves no room for a digit with a point.
+ */
+export function doubleTextInWidth(value: number, width: number): { text: string; overflows: boolean } {
   const full = doubleText(value);
-  if (full.length <= width) return full;
-  for (let digits = 16; digits >= 0; digits--) {
-    const text = gcvt(trimZeros(value.toExponential(digits)), width);
-    if (text.length <= width) return text;
+  if (full.length <= width || value === 0) return { text: full, overflows: full.length > width };
+  const room = width - (value < 0 ? 1 : 0);
+  const [mantissa = '', power = ''] = rounded(value, room).split('e');
+  const exponent = Number(power);
+  const count = mantissa.replace(/[-.]/g, '').length;
+  const roomBesideExponent = room - power.replace('+', '').length - 1;
+  const plainDigits = exponent < 0 ? room - 1 + exponent : Math.max(room - 1, exponent + 1);
+  const mayBePlain = exponent >= -3 && exponent < room && (exponent < 15 || count > exponent + 1);
+  if (mayBePlain && (plainDigits > 0 || roomBesideExponent < 1)) {
+    const text = String(Number(plainDigits > 0 ? rounded(value, plainDigits) : value.toFixed(Math.max(0, room - 2))));
+    return { text, overflows: text.length > width || (exponent < 0 && room < 2) };
   }
-  return undefined;
+  const digits = roomBesideExponent - (count > 1 ? 1 : 0);
+  return { text: gcvt(rounded(value, digits), 0), overflows: digits < 1 };
 }
 
 function floatTextInWidth(value: number, width: number): string {
   if (value === 0) return Object.is(value, -0) ? '-0' : '0';
-  return gcvt(trimZeros(toSixSignificantDigits(value)), width);
+  return gcvt(rounded(value, 6), width);
 }
 
-/** Returns the form d.ddddde±x, rounded half to even. */
-function toSixSignificantDigits(value: number): string {
-  const exact = value.toExponential(25);
-  const at = exact.indexOf('.') + 6;
+/** Returns the form d.ddde±x with at least one and at most `digits` digits, rounded half to even. */
+function rounded(value: number, digits: number): string {
+  const places = Math.max(0, digits - 1);
+  const shortest = value.toExponential();
+  const sign = value < 0 ? 1 : 0;
+  if (shortest.indexOf('e') - sign - 2 <= places) return shortest;
+  const exact = value.toExponential(places + 20);
+  const at = sign + 2 + places;
   const isHalf = /^50*e/.test(exact.slice(at));
-  const lastKept = exact.charCodeAt(at - 1) - 48;
-  if (isHalf && lastKept % 2 === 0) return exact.slice(0, at) + exact.slice(exact.indexOf('e'));
-  return value.toExponential(5);
+  const lastKept = exact.charCodeAt(places === 0 ? sign : at - 1) - 48;
+  if (isHalf && lastKept % 2 === 0) return trimZeros(exact.slice(0, at) + exact.slice(exact.indexOf('e')));
+  return trimZeros(value.toExponential(places));
 }
 
 function trimZeros(exponential: string): string {
-  return exponential.replace(/\.?0+e/, 'e');
+  return exponential.replace(/\.?0*e/, 'e');
 }
 
 /**

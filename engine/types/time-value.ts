@@ -3,7 +3,14 @@
  * between −838:59:59 and 838:59:59.
  */
 
-import { MICROS_PER_DAY, MICROS_PER_HOUR, MICROS_PER_MINUTE, MICROS_PER_SECOND, timeOfDayText } from './date-time.ts';
+import {
+  type DateTime,
+  MICROS_PER_DAY,
+  MICROS_PER_HOUR,
+  MICROS_PER_MINUTE,
+  MICROS_PER_SECOND,
+  timeOfDayText,
+} from './date-time.ts';
 import { dateTimeFromNumber, LENIENT_DATES, parseDateTime } from './date-time-parse.ts';
 
 /** 838:59:59. */
@@ -16,6 +23,8 @@ export interface ParsedTime {
   readonly truncated: boolean;
   /** Whether the value was clamped. */
   readonly outOfRange: boolean;
+  /** Whether a date other than the zero date preceded the time. */
+  readonly hasDate?: boolean;
 }
 
 /** `hh:mm:ss` and `fsp` digits of fraction, with a sign. */
@@ -47,16 +56,28 @@ export function parseTime(text: string, cutsFraction = false): ParsedTime | unde
   if (body.length >= 12 && !negative && /^\d{11,}(\.|$)|\s/.test(body)) {
     const full = parseDateTime(body, { ...LENIENT_DATES, cutsFraction });
     if (full?.hasTime === true) {
-      return { value: full.value.micros, truncated: full.truncated, outOfRange: false };
+      return timeOfDay(full.value, full.truncated);
     }
-    // The year of an invalid datetime must not be read as minutes and seconds.
-    if (full === undefined && /^\d{4}-\d\d?-\d\d?\s+\d/.test(body)) return undefined;
+    // The year must not be read as minutes and seconds.
+    if (DATE_AND_MORE.test(body)) return full && timeOfDay(full.value, true);
   }
   return parseTimeFields(body, negative, cutsFraction);
 }
 
+const DATE_AND_MORE = /^\d{4}-\d\d?-\d\d?\s/;
+
+/** Returns the time of a date and time. */
+export function timeOfDay(value: DateTime, truncated = false): ParsedTime {
+  return { value: value.micros, truncated, outOfRange: false, hasDate: !value.dateOnly().isZero };
+}
+
+/** Returns true if MySQL reads the string as a date with a time, whether or not it is a valid one. */
+export function hasDateTimeForm(text: string): boolean {
+  return isHashLike(text) || (text.length >= 12 && (/^\d{11,}(\.|$)/.test(text) || DATE_AND_MORE.test(text)));
+}
+
 /** A long string in which a letter follows the first digits, such as a hash, is not a time. */
-export function isHashLike(text: string): boolean {
+function isHashLike(text: string): boolean {
   return text.length >= 12 && /^\d{1,6}[a-su-z]/i.test(text);
 }
 
@@ -109,7 +130,7 @@ export function timeFromNumber(value: number): ParsedTime | undefined {
   if (magnitude > 8_385_959) {
     if (value >= 10_000_000_000) {
       const full = dateTimeFromNumber(value, LENIENT_DATES);
-      if (full !== undefined) return { value: full.value.micros, truncated: false, outOfRange: false };
+      if (full !== undefined) return timeOfDay(full.value);
     }
     return { value: value < 0 ? -MAX_TIME_MICROS : MAX_TIME_MICROS, truncated: false, outOfRange: true };
   }

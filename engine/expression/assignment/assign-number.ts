@@ -194,7 +194,11 @@ export function assignReal(from: FieldType, to: FieldType, isHexLiteral: boolean
     }
     default: {
       const exact = decimalConverter(from);
-      return (value, site) => fit(exact(value, site).toNumber(), site);
+      return (value, site) => {
+        // A DECIMAL has too few digits for a tiny double.
+        const root = from.class === 'json' ? (value as Json).root : undefined;
+        return fit(typeof root === 'number' ? root + 0 : exact(value, site).toNumber(), site);
+      };
     }
   }
 }

@@ -38,7 +38,10 @@ function bitValueConverter(from: FieldType): (value: NonNullDatum) => bigint {
       return first < 0 ? 0n : BigInt(intOfBytes(bytes.subarray(first, first + 9)));
     };
   }
-  return (value) => BigInt.asUintN(64, integerOf(value));
+  return (value) => {
+    const whole = integerOf(value);
+    return whole < 0n ? BigInt.asUintN(64, whole) : whole;
+  };
 }
 
 /**
@@ -185,7 +188,12 @@ export function assignSet(from: FieldType, to: FieldType): Assignment {
     return canonicalInt(mask & all);
   };
   if (from.class === 'int' || from.class === 'decimal' || from.class === 'real') {
-    return (value, site) => fit(BigInt.asUintN(64, truncateToInteger(value)), site);
+    return (value, site) => {
+      const whole = truncateToInteger(value);
+      const bits = BigInt.asUintN(64, whole);
+      const isInRange = whole === bits || whole === BigInt.asIntN(64, whole);
+      return fit(isInRange ? bits : (1n << 64n) | (whole < 0n ? 0n : all), site);
+    };
   }
   const text = enumOrSetTextConverter(from, to);
   return (value, site) => {

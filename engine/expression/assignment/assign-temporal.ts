@@ -15,7 +15,7 @@ import type { Datum, NonNullDatum } from '../../types/datum.ts';
 import { Decimal } from '../../types/decimal.ts';
 import type { FieldType } from '../../types/field-type.ts';
 import type { Json } from '../../types/json.ts';
-import { clampTime, isHashLike, type ParsedTime, timeFromNumber } from '../../types/time-value.ts';
+import { clampTime, hasDateTimeForm, type ParsedTime, timeFromNumber } from '../../types/time-value.ts';
 import { fitTimeFraction, parseSessionTime, splitSecondsFraction, temporalOf } from '../cast/temporal-cast.ts';
 import { valueFormatterOf } from '../cast/text-of.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
@@ -29,9 +29,8 @@ import {
   throwOrWarn,
 } from './site.ts';
 
-/** Numbers at least this large are read as a date with a time. */
-const FIRST_DATETIME_NUMBER = 10_000_000_000;
-const MAX_DATETIME_NUMBER = 99_991_231_235_959;
+/** A number with more digits is out of range, and not merely an invalid date. */
+const MAX_DATETIME_NUMBER = 99_999_999_999_999;
 /** TIMESTAMP's range in UTC: 1970-01-01 00:00:01 … 2038-01-19 03:14:07.999999. */
 const MIN_TIMESTAMP = MICROS_PER_SECOND;
 const MAX_TIMESTAMP = (2 ** 31 - 1) * MICROS_PER_SECOND + 999_999;
@@ -211,9 +210,6 @@ export function assignTime(from: FieldType): Assignment {
       return (value, site) => {
         const { whole, micros } = splitSecondsFraction(site.context, decimalOf(value, from));
         const parsed = timeFromNumber(whole);
-        if (whole >= FIRST_DATETIME_NUMBER && parsed?.outOfRange === false) {
-          addNote(site, temporalProblemError('truncated', text(value), site));
-        }
         const signed = decimalOf(value, from).sign < 0 ? -micros : micros;
         return storeTime(parsed && withMicros(parsed, signed), text(value), site);
       };
@@ -233,7 +229,6 @@ export function assignTime(from: FieldType): Assignment {
       return (value, site) => {
         const given = text(value);
         if (given.trim() === '') return 0;
-        if (/^\s*\d+-\d+-\d+\s+\d+:/.test(given)) addNote(site, temporalProblemError('truncated', given, site));
         const parsed = parseSessionTime(site.context, given);
         return storeTime(parsed, formatValueForError(value, given), site);
       };
@@ -247,10 +242,13 @@ function withMicros(parsed: ParsedTime, micros: number): ParsedTime {
 
 function storeTime(parsed: ParsedTime | undefined, text: string, site: AssignmentSite): Datum {
   if (parsed === undefined) {
-    reportTemporalProblem(/^\s*-?\d/.test(text) && !isHashLike(text.trim()) ? 'out of range' : 'truncated', text, site);
+    const body = text.replace(/^\s*-?/, '');
+    const isOutOfRange = hasDateTimeForm(body) ? isWellFormedInvalidDate(body) : /^\d/.test(body);
+    reportTemporalProblem(isOutOfRange ? 'out of range' : 'truncated', text, site);
     return 0;
   }
   if (parsed.outOfRange) reportTemporalProblem('out of range', text, site);
   else if (parsed.truncated) reportTemporalProblem('truncated', text, site);
+  else if (parsed.hasDate === true) addNote(site, temporalProblemError('truncated', text, site));
   return fitTime(parsed.value, site);
 }

@@ -8,7 +8,7 @@ import { trimEndSpaces } from '../../charset/weighted-order.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import { type FieldType, isBitString } from '../../types/field-type.ts';
 import { characterCount, TEXT_BYTES } from '../../types/field-types.ts';
-import { doubleCastText, doubleTextInWidth } from '../../types/number-text.ts';
+import { doubleTextInWidth } from '../../types/number-text.ts';
 import { valueFormatterOf } from '../cast/text-of.ts';
 import { takeCodePoints } from '../text/code-points.ts';
 import { type Assignment, type AssignmentSite, isStrict, noteTruncation, throwOrWarn } from './site.ts';
@@ -39,7 +39,8 @@ function declaredLengthInBytes(type: FieldType): number {
 
 export function assignText(from: FieldType, to: FieldType): Assignment {
   const bytesAllowed = byteLimit(to);
-  if (from.class === 'real' && bytesAllowed === undefined) return realToText(to);
+  if (from.class === 'real' && bytesAllowed === undefined)
+    return (value, site) => realText(value as number, to.length, site);
   const text = from.class === 'bytes' || isBitString(from) ? undefined : valueFormatterOf(from);
   const binary = valueFormatterOf(from);
   const leavesCharset = from.charset.hasOwnCodes && from.charset !== to.charset;
@@ -56,14 +57,10 @@ export function assignText(from: FieldType, to: FieldType): Assignment {
 }
 
 /** A double is printed with fewer digits until it fits the column. */
-function realToText(to: FieldType): Assignment {
-  return (value, site) => {
-    const fitting = doubleTextInWidth(value as number, to.length);
-    if (fitting !== undefined) return fitting;
-    const text = doubleCastText(value as number);
-    if (text.length > to.length) reportTooLong(site);
-    return text.slice(0, to.length);
-  };
+function realText(value: number, width: number, site: AssignmentSite): string {
+  const { text, overflows } = doubleTextInWidth(value, width);
+  if (overflows) reportTooLong(site);
+  return text.slice(0, width);
 }
 
 /** Decodes a binary string in the character set of the column. */
@@ -155,10 +152,7 @@ export function assignBytes(from: FieldType, to: FieldType): Assignment {
     return isBitString(from) ? Buffer.from(text(value), 'latin1') : from.charset.encode(text(value));
   };
   return (value, site) => {
-    let bytes =
-      from.class === 'real'
-        ? Buffer.from(doubleTextInWidth(value as number, limit) ?? doubleCastText(value as number))
-        : bytesOf(value);
+    let bytes = from.class === 'real' ? Buffer.from(realText(value as number, limit, site)) : bytesOf(value);
     if (bytes.length > limit) {
       reportTooLong(site);
       bytes = bytes.slice(0, limit);

@@ -8,7 +8,7 @@ import type { Datum, NonNullDatum } from '../../types/datum.ts';
 import { Decimal } from '../../types/decimal.ts';
 import type { FieldType } from '../../types/field-type.ts';
 import type { Json, JsonTemporal } from '../../types/json.ts';
-import { type ParsedTime, parseTime, timeFromNumber } from '../../types/time-value.ts';
+import { type ParsedTime, parseTime, timeFromNumber, timeOfDay } from '../../types/time-value.ts';
 import { reportDataError, reportTruncated } from '../diagnostics.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
 import { reportInvalidJsonCast } from './json-cast.ts';
@@ -212,7 +212,7 @@ function numberToTime(context: EvaluationContext, number: number, micros: number
 export function parseSessionTime(context: EvaluationContext, text: string): ParsedTime | undefined {
   const full = ZONE_OFFSET_SUFFIX.test(text) ? parseDateTime(text, LENIENT_DATES) : undefined;
   if (full?.offsetSeconds === undefined) return parseTime(text, context.sqlMode.timeTruncateFractional);
-  return { value: inSessionZone(context, full.value, full.offsetSeconds).micros, truncated: false, outOfRange: false };
+  return timeOfDay(inSessionZone(context, full.value, full.offsetSeconds));
 }
 
 export function textToTime(context: EvaluationContext, text: string): number | null {
