@@ -26,6 +26,7 @@ import { Changes } from './changes.ts';
 import { Choices } from './choices.ts';
 import { type Conditions, drawCollation, drawConditions, drawName, setStatement, systemZoneOf } from './conditions.ts';
 import type { Answers } from './evidence.ts';
+import { countsChangedRows } from './explained.ts';
 import { Expressions } from './expressions.ts';
 import { largeQuery, largeTables } from './large-tables.ts';
 import { type Piece, print, shrink } from './piece.ts';
@@ -215,11 +216,17 @@ export class Differ {
     const { changed, isOrdered } = statement;
     const sql = print(statement.sql);
     const answers = await this.#onBoth((server) => perform(server, sql, changed));
-    const agree = allDifferences(answers, isOrdered).length === 0;
-    const moved = agree && changed !== undefined ? await this.#differingInstants(changed) : undefined;
+    const found = allDifferences(answers, isOrdered);
+    const agree = found.length === 0;
+    // A row whose instant moves counts as changed.
+    const mayHaveMoved = found.every(({ aspect }) => aspect === 'outcome');
+    const moved = mayHaveMoved && changed !== undefined ? await this.#differingInstants(changed) : undefined;
     if (changed !== undefined) await this.#onBoth((server) => server.run(agree && !moved ? 'COMMIT' : 'ROLLBACK'));
-    if (moved !== undefined && changed !== undefined)
-      return this.#countInstants(sql, await readInUtc(this.#servers.ours, changed), moved);
+    if (moved !== undefined && changed !== undefined) {
+      const before = await readInUtc(this.#servers.ours, changed);
+      if (found.every(({ ours, theirs }) => countsChangedRows(ours, theirs, before.rows, moved.ours.rows)))
+        return this.#countInstants(sql, before, moved);
+    }
     if (agree) return this.#count(undefined, answers);
     const inquiry = await this.#judge(statement, answers);
     const failed = unexcusedIn(inquiry);

@@ -167,7 +167,9 @@ class Analyzer {
     const hasNoRows = theirs.rows.length === 0 && composite.operands.length > 0;
     let singleRows: readonly Answers[] = [];
     if (theirs.error !== undefined) singleRows = await this.#askForEachRow(sql, source);
-    else if (hasNoRows) singleRows = [await this.#ask(probeOf({ source: withNullRow(source) }, sql))];
+    const isOnlyTheirs = theirs.error !== undefined && ours.error === undefined && ours.rows.length === 0;
+    if (hasNoRows && (theirs.error === undefined || isOnlyTheirs))
+      singleRows = [await this.#ask(probeOf({ source: withNullRow(source) }, sql))];
     const [type = 'UNKNOWN'] = [theirs, ours, ...singleRows.map((row) => row.theirs)].flatMap(({ types }) => types);
     const [, alias, column] = /^(\w+)\.([a-z][\w\p{L}]*)$/u.exec(sql) ?? [];
     const declared = alias && column && declaredType(this.#definitions.get(this.#tableOf(alias)) ?? '', column);

@@ -116,7 +116,7 @@ describe('the excuses for known differences from MySQL', () => {
     const listed = [...page.matchAll(/^\| `([a-z\d-]+)` \|/gm)].map(([, kind]) => kind);
     assert.deepEqual(
       listed.toSorted(),
-      [...EXCUSES.map(({ kind }) => kind), ...PARAMETER_EXCUSES, PREFIX_EXCUSE].toSorted(),
+      [...new Set(EXCUSES.map(({ kind }) => kind)), ...PARAMETER_EXCUSES, PREFIX_EXCUSE].toSorted(),
     );
   });
 });

@@ -3,8 +3,8 @@
  * has a row in `test/fuzz/differences.md`. An internal error is never excused.
  */
 
-import { type Answer, type Difference, differences, isInternalError } from './answers.ts';
-import type { Evidence, Prediction } from './evidence.ts';
+import { type Answer, type Difference, differences, isInternalError, type Row } from './answers.ts';
+import { declaredType, type Evidence, type Prediction } from './evidence.ts';
 import { ALTERATION_EXCUSES, ALTERATION_RULES } from './excuses/alterations.ts';
 import { CONVERSION_EXCUSES } from './excuses/conversions.ts';
 import type { Case, Excuse } from './excuses/excuse.ts';
@@ -178,12 +178,27 @@ function isEitherError(found: Case): boolean {
   return isTrue && (isSameKind || isKnown || isGoneInForm || isCommon || /^12(67|70|71) /.test(theirs));
 }
 
-/** MySQL's implicit default for JSON is shown as null, and counts as changed when a real null replaces it. */
+/**
+ * MySQL also counts a row in which only the notation of a value changes, or the stored form of a JSON document. The
+ * rows themselves are judged separately.
+ */
 function countsVisibleChanges({ aspect, sql, tables, ours, theirs, answers, rowsBefore }: Case): boolean {
-  if (aspect !== 'outcome' || !sql.startsWith('UPDATE ') || !tables.includes(' JSON NOT NULL')) return false;
-  if (answers === undefined || rowsBefore?.some((row) => row.includes('null')) !== true) return false;
-  const changed = answers.theirs.rows.filter((row, i) => JSON.stringify(row) !== JSON.stringify(rowsBefore[i])).length;
-  return ours === theirs.replace(/^\d+(.*Changed:) \d+/, `${changed}$1 ${changed}`);
+  if (aspect !== 'outcome' || answers === undefined || rowsBefore === undefined) return false;
+  const assigned = sql.replace(/ WHERE .*/s, '').matchAll(/(?:SET|,) (\S+) = /g);
+  const setsJson = [...assigned].some(([, column = '']) => declaredType(tables, column) === 'JSON');
+  const isNotation = JSON.stringify(answers.ours.rows) !== JSON.stringify(answers.theirs.rows);
+  return (setsJson || isNotation) && countsChangedRows(ours, theirs, rowsBefore, answers.ours.rows);
+}
+
+/** Returns true if Shoal's outcome of an UPDATE is MySQL's, with the number of the rows that differ as changed. */
+export function countsChangedRows(
+  ours: string,
+  theirs: string,
+  before: readonly Row[],
+  after: readonly Row[],
+): boolean {
+  const changed = after.filter((row, i) => JSON.stringify(row) !== JSON.stringify(before[i])).length;
+  return theirs.includes('Changed:') && ours === theirs.replace(/^\d+(.*Changed:) \d+/, `${changed}$1 ${changed}`);
 }
 
 /** The servers raise the same warnings, but not equally often. */

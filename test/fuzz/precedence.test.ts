@@ -14,6 +14,7 @@ function grouped({ parts }: Piece): string {
 test('generated conditions are regrouped as MySQL parses them', () => {
   const cases: [Piece, string][] = [
     [condition(condition(a, ' > ', b), ' IN (', c, ')'), '[a > [b IN (c)]]'],
+    [condition(condition(a, ' BETWEEN ', b, ' AND ', c), ' IN (', a, ')'), '[a BETWEEN b AND [c IN (a)]]'],
     [condition(a, ' = ', condition(b, ' < ', c)), '[[a = b] < c]'],
     [condition(a, ' AND ', condition(b, ' OR ', c)), '[[a AND b] OR c]'],
     [condition(condition('NOT ', a), ' IS NULL'), '[NOT [a IS NULL]]'],

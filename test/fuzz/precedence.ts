@@ -29,7 +29,9 @@ function rotated(whole: Piece): Piece {
   const level = levelOf(whole);
   if (level === Number.POSITIVE_INFINITY) return whole;
   const [first, last] = [whole.parts[0], whole.parts.at(-1)];
-  if (typeof first === 'object' && levelOf(first) < level && typeof first.parts.at(-1) === 'object')
+  // The upper bound of BETWEEN may itself be a predicate such as IN.
+  const takesRest = typeof first === 'object' && levelOf(first) === level && / BETWEEN /.test(String(first.parts[1]));
+  if (typeof first === 'object' && (levelOf(first) < level || takesRest) && typeof first.parts.at(-1) === 'object')
     return rotated(withPart(first, -1, rotated(withPart(whole, 0, first.parts.at(-1)!))));
   const isLeftAssociative = level === COMPARISON_LEVEL && levelOf(last) === level;
   if (typeof last === 'object' && (levelOf(last) < level || isLeftAssociative) && typeof last.parts[0] === 'object')

@@ -134,7 +134,10 @@ export async function judge(setting: Setting, statement: Statement, answers: Ans
   const tried = new Set([sql]);
   const predict = async (explicit: ExplicitStatement): Promise<Answer> => {
     tried.add(explicit.sql);
-    const answer = await attempt(servers.theirs, explicit.sql, changed);
+    let answer = await attempt(servers.theirs, explicit.sql, changed);
+    // Both servers accept the write, so this error comes from a conversion that only the form has.
+    if (changed !== undefined && !hasFailedWrite && answer.error !== undefined)
+      answer = await attempt(servers.theirs, lenientForm(explicit.sql, conditions), changed);
     inquiry.consider({ ...explicit, answer });
     return answer;
   };

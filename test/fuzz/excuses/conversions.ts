@@ -5,7 +5,9 @@ import type { AnalyzedStatement, Circumstances, Excuse } from './excuse.ts';
 import { withBaseTables } from './plans.ts';
 import {
   argumentsOf,
+  choicesOf,
   comparedOf,
+  hasNull,
   hasValue,
   is,
   isNumber,
@@ -123,7 +125,7 @@ export const CONVERSION_EXCUSES: readonly Excuse[] = [
     'utf16-bytes',
     (one, { tables }) => hasUtf16(tables) && (one.operands.some(isText) || one.shape.startsWith('GROUP_CONCAT(')),
     (one) =>
-      /^(JSON_|LOCATE\()| AS JSON|MEMBER OF/.test(one.shape) || comparedOf(one).some(is('json'))
+      /^(JSON_|LOCATE\(|CONV\()| AS JSON|MEMBER OF/.test(one.shape) || comparedOf(one).some(is('json'))
         ? wrapOperands(one, is('string'), inUtf8mb4('utf8mb4_general_ci'))
         : wrapOperands(
             one,
@@ -132,6 +134,40 @@ export const CONVERSION_EXCUSES: readonly Excuse[] = [
               (/^(STRCMP|CONCAT|CONCAT_WS|GROUP_CONCAT)\(/.test(one.shape) && !isText(operand)),
             (text, operand) => (keepsCollation(operand) ? `((${text}) + 0)` : `CONCAT(${text})`),
           ),
+  ),
+  rewriting(
+    'utf16-bytes',
+    (one, { tables }) => hasUtf16(tables) && is('string')(one) && choicesOf(one).some(isNumber),
+    (one) =>
+      wrapOperands(
+        one,
+        (operand) => choicesOf(one).includes(operand) && isNumber(operand),
+        (text) => `CONCAT(${text})`,
+      ),
+  ),
+  rewriting(
+    'utf16-bytes',
+    ({ shape, operands: [, list] }, { tables }) =>
+      hasUtf16(tables) && shape.startsWith('FIND_IN_SET(') && list?.type.startsWith('SET(') === true,
+    ({ template }) => `IF(LENGTH({0}) = 0, 0 * LENGTH({1}), ${template})`,
+  ),
+  rewriting(
+    'multibyte-positions',
+    ({ shape, operands: [needle] }) => shape.startsWith('FIND_IN_SET(') && hasValue(/[^ -~]/)(needle),
+    // MySQL gives up if the list has fewer bytes than the string.
+    ({ template }) => `IF(LENGTH({1}) = 0, ${template}, FIND_IN_SET({0}, CONCAT({1}, ',', REPEAT('~', 255))))`,
+  ),
+  rewriting(
+    'unused-operand',
+    ({ ours, theirs, operands }) => ours.error !== undefined && theirs.error === undefined && operands.some(hasNull),
+    (one) => wrapOperands(one, hasNull, (text) => `IFNULL(${text}, 1)`),
+  ),
+  rewriting(
+    'zero-byte-in-pattern',
+    ({ shape, operands: [, pattern] }, { conditions }) =>
+      shape === '? LIKE ?' && conditions.sqlMode.includes('NO_BACKSLASH_ESCAPES') && hasValue(/\0/)(pattern),
+    // No generated string has this character.
+    ({ template }) => `(${template} ESCAPE '^')`,
   ),
   {
     kind: 'stored-in-utf16',

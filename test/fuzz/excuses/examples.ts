@@ -384,6 +384,58 @@ const MESSAGES: readonly Example[] = [
 ];
 
 const ALTERATIONS: readonly Example[] = [
+  { kind: 'multibyte-positions', sql: "SELECT {FIND_IN_SET({'á'}, {'a'})}" },
+  { kind: 'unused-operand', sql: 'SELECT {{NULL} | {POW({t1.c1}, 6)}} FROM r1 t1', table: ['c1 INT', '100000'] },
+  {
+    kind: 'invisible-change',
+    sql: 'UPDATE r1 SET c1 = {{r1.c1} * {-1}} ORDER BY id',
+    table: ['c1 DOUBLE', '0', '1.5'],
+  },
+  {
+    kind: 'skipped-error',
+    sql: "DELETE FROM r1 WHERE {INSTR({r1.c1}, {'表'})} ORDER BY id",
+    table: ['c1 VARCHAR(20)'],
+    collation: LATIN1,
+  },
+  {
+    kind: 'zero-byte-in-pattern',
+    sql: "SELECT {{'a'} LIKE {t1.c1}} FROM r1 t1",
+    table: ['c1 VARCHAR(20)', "X'0061'", "'a'"],
+    conditions: { sqlMode: ['NO_BACKSLASH_ESCAPES'] },
+  },
+  ...["{FIND_IN_SET({''}, {r1.c2})}", '{CASE {1} WHEN {2} THEN {r1.c1} ELSE {1e3} END}'].map((condition) => ({
+    kind: 'utf16-bytes',
+    sql: `DELETE FROM r1 WHERE ${condition} ORDER BY id`,
+    table: ["c1 VARCHAR(20), c2 SET('x','y')", "'.5', 'x'", "'1', 'y'"] as const,
+    collation: UTF16,
+  })),
+  {
+    kind: 'evaluation-order',
+    sql: 'DELETE FROM r1 WHERE {{CONV({r1.c1}, 16, 10)} + 0} ORDER BY id',
+    table: ['c1 VARCHAR(20)', "'.5'"],
+    collation: UTF16,
+  },
+  {
+    kind: 'unreported-conversion',
+    sql: 'DELETE FROM r1 WHERE {{NULL + 1} = {COLLATION({r1.c1})}} ORDER BY id',
+    table: ['c1 INT'],
+  },
+  {
+    kind: 'optimized-condition',
+    sql: "DELETE FROM r1 WHERE {({{r1.c1} LIKE 'a%'})} ORDER BY id",
+    table: ['c1 VARCHAR(20), KEY k0 (c1)', "'a'", "'a\t'", ...Array.from({ length: 20 }, () => "'b'")],
+    collation: 'utf8mb4_bin',
+  },
+  {
+    kind: 'temporal-beside-other-type',
+    sql: "DELETE FROM r1 WHERE {{TIME'-01:00:00'} < {r1.c1}} ORDER BY id",
+    table: ['c1 YEAR', '2001', '1999'],
+  },
+  {
+    kind: 'unreported-conversion',
+    sql: "UPDATE r1 SET c2 = 1 WHERE {{r1.c1} = {RTRIM({''})}} ORDER BY id",
+    table: ['c1 DECIMAL(10,2), c2 INT, KEY k0 (c1)', '0, 0', '1, 0'],
+  },
   {
     kind: 'alter-member-in-key',
     sql: 'ALTER TABLE r1 MODIFY c1 VARCHAR(20)',

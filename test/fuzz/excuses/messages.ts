@@ -61,7 +61,9 @@ function isInvalid({ target, value }: FailedConversion): boolean {
 
 function hasComparableValue(one: Subexpression, value: string): boolean {
   const wanted = comparableValue(value);
-  return valuesOf(one).some((own) => comparableValue(decoded(own)) === wanted);
+  // A constant such as COLLATION(column) has its value also if the table is empty.
+  const answers = [one, ...(one.singleRows ?? [])].map(({ theirs }) => ({ ...one, theirs }));
+  return answers.flatMap(valuesOf).some((own) => comparableValue(decoded(own)) === wanted);
 }
 
 const STRING_FUNCTIONS =
@@ -75,7 +77,7 @@ function convertsTo(target: string, one: Subexpression): boolean {
   if (target !== 'number')
     return isTemporal(one) || TEMPORAL_FUNCTIONS.test(shape) || (COMPARING.test(shape) && operands.some(isTemporal));
   if (COMPARING.test(shape)) return !operands.every(isText);
-  return isNumber(one) ? !STRING_FUNCTIONS.test(shape) : /^(IF\(|CASE WHEN)/.test(shape);
+  return isNumber(one) ? !STRING_FUNCTIONS.test(shape) : /^(IF\(|CASE WHEN)|INTERVAL \? /.test(shape);
 }
 
 /** Returns true if the expression is a GROUP_CONCAT that has this value for some group. A message may cut its end. */
@@ -256,8 +258,7 @@ export const MESSAGE_RULES: readonly MessageRule[] = [
       side === 'theirs' &&
       isAboutCondition(/^(?:1264|1265|1292|1366) .* for column '(.+?)' at row/s.exec(message)?.[1], found) &&
       (found.sql.startsWith('SELECT ') ||
-        found.sql.startsWith('DELETE ') ||
-        !found.sql.includes(`${/ for column '(.+?)'/.exec(message)?.[1]} = `)),
+        !found.sql.replace(/ WHERE .*/s, '').includes(` ${/ for column '(.+?)'/.exec(message)?.[1]} = `)),
   },
   {
     kind: 'json-as-number-warning',

@@ -1,7 +1,7 @@
 /** Explicit forms of statements for which MySQL's answer depends on its plan. */
 
 import type { Answer } from '../answers.ts';
-import { type Root, type Subexpression, withDescendants } from '../evidence.ts';
+import { type Answers, type Root, type Subexpression, withDescendants } from '../evidence.ts';
 import type { AnalyzedStatement, Excuse } from './excuse.ts';
 import {
   hasNull,
@@ -43,10 +43,11 @@ export function withoutFailingParts({
   // MySQL converts a computed constant before it reads any row.
   const isUnconvertible = (ours: Answer, theirs: Answer): boolean =>
     ours.error?.startsWith('3854 ') === true && theirs.error === error && /^12(67|70) /.test(error);
-  const fails = ({ ours, theirs }: Subexpression): boolean =>
+  const failsOnBoth = ({ ours, theirs }: Answers): boolean =>
     // What is an error in a strict write is a warning in the query that evaluates the subexpression.
     [ours, theirs].every((answer) => numberOf(answer.error ?? '') === numberOf(error) || raises(answer, error)) ||
     isUnconvertible(ours, theirs);
+  const fails = (one: Subexpression): boolean => [one, ...(one.singleRows ?? [])].some(failsOnBoth);
   const innermost = subexpressions.filter((one) => fails(one) && !one.operands.some(fails));
   const hasRows =
     !/ FROM |^[UD]/.test(template) || subexpressions.some((one) => one.isColumn && one.theirs.rows.length > 0);
@@ -63,7 +64,7 @@ export function withoutFailingParts({
 
 /** MySQL can neither use an index for such a condition, nor propagate constants in it. */
 function opaque(template: string): string {
-  return template.replace(/(?<= (?:WHERE|ON) )\{\d+\}/g, 'IF($&, RAND() < 2, FALSE)');
+  return template.replace(/(?<= (?:WHERE|ON) \(*)\{\d+\}/g, 'IF($&, RAND() < 2, FALSE)');
 }
 
 function withOpaqueConditions({ template, rewrite }: AnalyzedStatement): readonly string[] {

@@ -59,7 +59,7 @@ export const TIME = /^-?\d{2,3}:[0-5]\d:[0-5]\d(\.\d+)?$/;
 
 /** Operators and functions that bring their operands to a common type. */
 export const COMPARING =
-  /^\? (<=>|[<>=]+|(NOT )?(IN|BETWEEN)) |^\(\?, \?\) |^(GREATEST|LEAST|NULLIF|STRCMP)\(|^CASE \? WHEN/;
+  /^\? (<=>|<>|[<>]=?|=|(NOT )?(IN|BETWEEN)) |^\(\?, \?\) |^(GREATEST|LEAST|NULLIF|STRCMP)\(|^CASE \? WHEN/;
 export const CHOOSING = /^(IF|IFNULL|COALESCE|NULLIF|ELT|GREATEST|LEAST)\(|^CASE /;
 
 /** Returns the operands of which IF and similar functions return one. */

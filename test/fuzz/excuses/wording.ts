@@ -50,6 +50,7 @@ export function comparableValue(value: string): string {
   // The servers print a time beyond the range of TIME differently.
   if (Number(/^-?(\d+):\d\d:\d\d/.exec(value)?.[1]) > 838) return 'overlong time';
   if (Math.abs(Number(value)) >= 1e60) return 'overlong number';
+  if (isNumeric(value) && /[.e]/.test(value) && Math.abs(Number(value)) < 1e-60) return '0';
   if (isNumeric(value) && (value.length > 15 || /[.e]/.test(value)))
     return String(Number(Number(value).toPrecision(6)));
   return value
