@@ -15,7 +15,7 @@ import type { Datum, NonNullDatum } from '../../types/datum.ts';
 import { Decimal } from '../../types/decimal.ts';
 import type { FieldType } from '../../types/field-type.ts';
 import type { Json } from '../../types/json.ts';
-import { clampTime, hasDateTimeForm, type ParsedTime, timeFromNumber } from '../../types/time-value.ts';
+import { clampTime, hasDateTimeForm, type ParsedTime, timeFromNumber, timeText } from '../../types/time-value.ts';
 import { fitTimeFraction, parseSessionTime, splitSecondsFraction, temporalOf } from '../cast/temporal-cast.ts';
 import { valueFormatterOf } from '../cast/text-of.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
@@ -58,7 +58,8 @@ export function assignDateTime(from: FieldType, to: FieldType): Assignment {
     case 'time':
       return (value, site) => {
         const today = currentLocalDate(site.context);
-        return fitDateTime(today.plus(0, value as number) ?? today, () => valueFormatterOf(from)(value), site);
+        const text = () => timeText(value as number, to.scale);
+        return fitDateTime(today.plus(0, value as number) ?? today, text, site);
       };
     case 'int':
     case 'real':

@@ -107,7 +107,8 @@ function fitToCharset(
 
 /** The message shows the bytes of `rest` in the character set of the source. */
 function reportMissingCharacter(rest: string, from: FieldType, site: AssignmentSite): void {
-  if (from.class === 'string') reportBadString(from.charset.encode(rest), site, codeUnitBytes(from.charset) > 1);
+  if (from.class === 'string' && from.charset.canEncode(rest))
+    reportBadString(from.charset.encode(rest), site, codeUnitBytes(from.charset) > 1);
   else reportBadString(Buffer.from(rest), site);
 }
 
@@ -149,6 +150,7 @@ export function assignBytes(from: FieldType, to: FieldType): Assignment {
   const text = valueFormatterOf(from);
   const bytesOf = (value: Parameters<Assignment>[0]): Uint8Array => {
     if (value instanceof Uint8Array) return value;
+    if (from.class === 'json') return Buffer.from(text(value), 'utf8');
     return isBitString(from) ? Buffer.from(text(value), 'latin1') : from.charset.encode(text(value));
   };
   return (value, site) => {

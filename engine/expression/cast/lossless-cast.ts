@@ -3,6 +3,7 @@
  * converted exactly.
  */
 
+import { codeUnitBytes } from '../../charset/charset.ts';
 import type { Collation } from '../../charset/collation.ts';
 import { UNICODE_CHARSETS } from '../../charset/collations.ts';
 import { formatBytesForError } from '../../charset/valid-prefix.ts';
@@ -48,6 +49,10 @@ export const losslessCastFunction = castDefinition(FUNCTION_NAME, (call) => {
       throw sqlErrors.cannotConvertString(formatBytesForError(value), from.name, to.name);
     const text = convert(context, value) as string | null;
     if (text === null || to.canEncode(text)) return text;
-    throw sqlErrors.cannotConvertString(formatBytesForError(from.encode(text)), from.name, to.name);
+    throw sqlErrors.cannotConvertString(
+      formatBytesForError(from.encode(text), codeUnitBytes(from) > 1),
+      from.name,
+      to.name,
+    );
   };
 });

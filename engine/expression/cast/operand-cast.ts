@@ -176,13 +176,16 @@ const exactDoubleCast = castDefinition(
 
 const yearComparisonCast = castDefinition('fixed year', (call): Converter => {
   const { type } = call.args[0]!;
-  const toInt = converter(call.args[0]!, bigintType());
+  const toDouble = converter(call.args[0]!, doubleType());
   const text = isTextual(type.class) ? valueFormatterOf(type) : undefined;
   return (context, value) => {
     if (type.class === 'datetime') return (value as DateTime).year;
     if (text !== undefined && /^\s*0{1,3}\s*$/.test(text(value))) return 2000;
-    const year = toInt(context, value) as number;
-    if (year <= 0 || year > 99) return year;
+    const number = toDouble(context, value) as number;
+    if (number < 0) return -1;
+    // As when it is stored in the column, a DOUBLE is truncated, and other numbers are rounded.
+    const year = Math.min(type.class === 'real' ? Math.trunc(number) : Math.round(number), 9999) + 0;
+    if (year === 0 || year > 99) return year;
     return year + (year < 70 ? 2000 : 1900);
   };
 });

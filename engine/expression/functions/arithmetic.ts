@@ -19,7 +19,7 @@ import {
   immutableUnary,
   type ResolveOptions,
 } from '../definition.ts';
-import { divisionByZero } from '../diagnostics.ts';
+import { divisionByZero, reportTruncated } from '../diagnostics.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
 import { type CallExpression, callOf, type Expression, isHexLiteral } from '../expression.ts';
 import { printInMessage } from '../print.ts';
@@ -57,10 +57,11 @@ function intOutOfRange(context: EvaluationContext, call: CallExpression): never 
 
 /** Returns an exact result if it fits the call's integer type, and otherwise throws error 1690. */
 export function checkedInt(context: EvaluationContext, call: CallExpression, value: bigint): Int {
-  const unsigned = call.type.unsigned;
-  if (value > (unsigned ? UINT64_MAX : INT64_MAX) || value < (unsigned ? 0n : INT64_MIN))
-    return intOutOfRange(context, call);
-  return canonicalInt(value);
+  return isInIntRange(call, value) ? canonicalInt(value) : intOutOfRange(context, call);
+}
+
+function isInIntRange({ type: { unsigned } }: CallExpression, value: bigint): boolean {
+  return value <= (unsigned ? UINT64_MAX : INT64_MAX) && value >= (unsigned ? 0n : INT64_MIN);
 }
 
 export function checkedReal(context: EvaluationContext, call: CallExpression, value: number): number {
@@ -194,7 +195,11 @@ const integerDivide = immutableBinary('div', {
     }
     return (context, x: Decimal, y: Decimal) => {
       const quotient = x.intDiv(y);
-      return quotient === undefined ? divisionByZero(context) : checkedInt(context, call, quotient);
+      if (quotient === undefined) return divisionByZero(context);
+      if (isInIntRange(call, quotient)) return canonicalInt(quotient);
+      // As in MySQL, a strict write fails with this message instead of the overflow.
+      reportTruncated(context, 'DECIMAL', String(quotient));
+      return intOutOfRange(context, call);
     };
   },
 });

@@ -220,7 +220,15 @@ function castToComparableTypes(
   }
   const required = strict ? lenientDatesIn(options.sqlMode) : undefined;
   const meeting = besideYear ? 'year' : comparisonTypeOf(left, right, required);
-  return castOperandsTo(meeting, args, operation, options, strict);
+  const isRefused =
+    meeting === 'datetime' && options.sqlMode.noZeroInDate === true && args.some(isNumberWithZeroInDate);
+  return castOperandsTo(isRefused ? 'real' : meeting, args, operation, options, strict);
+}
+
+/** Returns true for a literal such as 100000, which as a date is 2010-00-00. */
+function isNumberWithZeroInDate(expression: Expression): boolean {
+  if (expression.kind !== 'constant' || !isNumeric(expression.type.class) || expression.value === null) return false;
+  return dateTimeFromNumber(Math.trunc(Number(String(expression.value))), LENIENT_DATES)?.value.hasZeroPart === true;
 }
 
 function isConvertibleToYear(expression: Expression): boolean {
@@ -263,6 +271,10 @@ function commonComparisonType(args: readonly Expression[], operation: string): C
   if (operation === 'between' && isYearColumn(first) && rest.every(isConvertibleToYear)) return 'year';
   const classes = args.map((arg) => arg.type.class);
   if (operation === 'between' && classes.includes('json') && classes.some(isNumeric)) return 'real';
+  // Two numbers that are no dates must not become equal because the third operand is a date.
+  if (operation === 'between' && isNumeric(first.type.class) && classes.some(isTemporal)) {
+    if (rest.some(({ type }) => isNumeric(type.class))) return 'real';
+  }
   const isList = operation === ' IN ' && rest.length > 1;
   if (isList && classes.includes('json')) return 'json';
   if (classes.includes('datetime') && classes.every((one) => one === 'null' || isTemporal(one) || isTextual(one))) {

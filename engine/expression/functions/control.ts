@@ -7,6 +7,7 @@ import { compareStrings } from '../../../base/index.ts';
 import type { Datum } from '../../types/datum.ts';
 import { Decimal } from '../../types/decimal.ts';
 import { type FieldType, paddedScaleOf } from '../../types/field-type.ts';
+import { fieldTypes } from '../../types/field-types.ts';
 import { castJsonToText, castNode, castTo, castToText, fractionalSecondsPrecision } from '../cast/implicit-cast.ts';
 import { castForDateComparison, dateStringWithFallback } from '../cast/operand-cast.ts';
 import { coercibilityOf } from '../collation-aggregation.ts';
@@ -108,10 +109,18 @@ const nullIf = defineControlFlow({
     // In NULLIF(?, ''), the placeholder is compared as a string even if a date is bound to it.
     const isBoundDate = value!.kind === 'parameter' && value!.origin === 'marker' && value!.type.class === 'datetime';
     const compared = isBoundDate && other!.type.class === 'string' ? castToText(value!, other!.type.collation) : value!;
+    const isEqual = compareExpressions('=', compared, other!, options);
+    // As with IF, a member of an ENUM or SET becomes a string.
+    if (value!.type.class === 'enum' || value!.type.class === 'set')
+      return resolveBranches(
+        'if',
+        [isEqual, { kind: 'constant', value: null, type: fieldTypes.null() }, value!],
+        options,
+      );
     return {
       kind: 'call',
       name: 'nullif',
-      args: [value!, compareExpressions('=', compared, other!, options)],
+      args: [value!, isEqual],
       type: withNullable(value!.type, true),
       coercibility: coercibilityOf(value!),
     };

@@ -543,7 +543,11 @@ export const stringBasicFunctions: readonly FunctionDefinition[] = [
     name: 'repeat',
     traits: IMMUTABLE,
     args: ['text', 'int'],
-    result: textResult(({ originals }) => lengthOf(originals[0]) * constantOr(originals[1], 65_535)),
+    result: textResult(({ originals: [text, count] }) =>
+      constantOr(count, -1) < 0 || count?.type.class === 'null'
+        ? Math.max(1, lengthOf(text)) * 65_535
+        : lengthOf(text) * constantOr(count, 0),
+    ),
     evaluate: (context, text, count) => repeatText(context, 'repeat', text, clampCount(count)),
   }),
   scalar({
