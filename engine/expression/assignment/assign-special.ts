@@ -122,9 +122,11 @@ function yearOfText(text: string, show: (text: string) => string, site: Assignme
 }
 
 /** A string that may stand for the index of an ENUM member or the bits of a SET. */
-const UNSIGNED_INTEGER_PATTERN = /^ *\+?\d+$/;
+const UNSIGNED_INTEGER_PATTERN = /^ *(\+?\d+|-0+)$/;
 /** MySQL reads a string that names no member of a SET as a number, unless it is longer than this. */
 const MAX_SET_NUMBER_LENGTH = 21;
+/** The same limit for an ENUM. */
+const MAX_ENUM_NUMBER_LENGTH = 5;
 
 /**
  * Matches members under the column's collation, ignoring trailing spaces. A numeric string that matches no member is
@@ -141,7 +143,7 @@ export function assignEnum(from: FieldType, to: FieldType): Assignment {
     const given = trimEndSpaces(text(value));
     const index = findEnumOrSetMember(given, to);
     if (index > 0) return index;
-    if (UNSIGNED_INTEGER_PATTERN.test(given))
+    if (given.length <= MAX_ENUM_NUMBER_LENGTH && UNSIGNED_INTEGER_PATTERN.test(given))
       return BigInt(given) === 0n ? 0 : checkedEnumIndex(BigInt(given), to, site);
     reportDataTruncated(site);
     return 0;
