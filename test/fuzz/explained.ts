@@ -184,7 +184,7 @@ function isEitherError(found: Case): boolean {
  */
 function countsVisibleChanges({ aspect, sql, tables, ours, theirs, answers, rowsBefore }: Case): boolean {
   if (aspect !== 'outcome' || answers === undefined || rowsBefore === undefined) return false;
-  const assigned = sql.replace(/ WHERE .*/s, '').matchAll(/(?:SET|,) (\S+) = /g);
+  const assigned = sql.replace(/ WHERE .*/s, '').matchAll(/(?:SET|,) ([\p{L}\w]+) = /gu);
   const setsJson = [...assigned].some(([, column = '']) => declaredType(tables, column) === 'JSON');
   const isNotation = JSON.stringify(answers.ours.rows) !== JSON.stringify(answers.theirs.rows);
   return (setsJson || isNotation) && countsChangedRows(ours, theirs, rowsBefore, answers.ours.rows);

@@ -115,6 +115,12 @@ function lenientForm(sql: string, { sqlMode }: Conditions): string {
   return withHint(sql, `SET_VAR(sql_mode = '${sqlMode.filter((mode) => !mode.startsWith('STRICT_')).join(',')}')`);
 }
 
+async function attemptLeniently(server: Server, sql: string, changed: string, conditions: Conditions): Promise<Answer> {
+  const answer = await attempt(server, lenientForm(sql, conditions), changed);
+  // Warning 3135 is about the hint that leaves strict mode.
+  return { ...answer, warnings: answer.warnings.filter((line) => !line.startsWith('Warning 3135 ')) };
+}
+
 /** A change must have been rolled back on both servers. */
 export async function judge(setting: Setting, statement: Statement, answers: Answers): Promise<Inquiry> {
   const { servers, conditions, definitions, tables } = setting;
@@ -137,7 +143,7 @@ export async function judge(setting: Setting, statement: Statement, answers: Ans
     let answer = await attempt(servers.theirs, explicit.sql, changed);
     // Both servers accept the write, so this error comes from a conversion that only the form has.
     if (changed !== undefined && !hasFailedWrite && answer.error !== undefined)
-      answer = await attempt(servers.theirs, lenientForm(explicit.sql, conditions), changed);
+      answer = await attemptLeniently(servers.theirs, explicit.sql, changed, conditions);
     inquiry.consider({ ...explicit, answer });
     return answer;
   };
@@ -145,8 +151,8 @@ export async function judge(setting: Setting, statement: Statement, answers: Ans
   inquiry.add({ subexpressions: search.subexpressions, roots: search.roots });
   const { error } = rewritten === undefined ? answers.theirs : await predict(rewritten);
   if (!inquiry.isExcused && hasFailedWrite) {
-    const ours = await attempt(servers.ours, lenientForm(sql, conditions), changed);
-    const theirs = await attempt(servers.theirs, lenientForm(search.rewrite(), conditions), changed);
+    const ours = await attemptLeniently(servers.ours, sql, changed, conditions);
+    const theirs = await attemptLeniently(servers.theirs, search.rewrite(), changed, conditions);
     inquiry.add({ lenient: { ours, theirs } });
   }
   if (inquiry.isExcused) return inquiry;

@@ -388,7 +388,7 @@ const ALTERATIONS: readonly Example[] = [
   { kind: 'unused-operand', sql: 'SELECT {{NULL} | {POW({t1.c1}, 6)}} FROM r1 t1', table: ['c1 INT', '100000'] },
   {
     kind: 'invisible-change',
-    sql: 'UPDATE r1 SET c1 = {{r1.c1} * {-1}} ORDER BY id',
+    sql: 'UPDATE r1 SET c1 = {{r1.c1} * {IF(TRUE, -SIGN(1 = 1), 0)}} ORDER BY id',
     table: ['c1 DOUBLE', '0', '1.5'],
   },
   {
@@ -396,6 +396,17 @@ const ALTERATIONS: readonly Example[] = [
     sql: "DELETE FROM r1 WHERE {INSTR({r1.c1}, {'表'})} ORDER BY id",
     table: ['c1 VARCHAR(20)'],
     collation: LATIN1,
+  },
+  { kind: 'zero-date', sql: 'SELECT {MONTH({t1.c1})} FROM r1 t1', table: ['c1 INT', '0', '20200102'] },
+  {
+    kind: 'unused-operand',
+    sql: 'REPLACE INTO r1 (id, c1) VALUES (1, {LOG({-2.50}, {NULL})})',
+    table: ['c1 INT'],
+  },
+  {
+    kind: 'unreported-conversion',
+    sql: 'UPDATE r1 SET c1 = {CAST({POW({3.14}, {r1.c1})} AS DECIMAL(20, 5))} ORDER BY id',
+    table: ['c1 DOUBLE', '255'],
   },
   {
     kind: 'zero-byte-in-pattern',

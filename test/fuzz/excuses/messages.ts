@@ -199,8 +199,10 @@ export const MESSAGE_RULES: readonly MessageRule[] = [
       const conversion = failedConversion(message);
       // This is the zero date, or the largest DOUBLE without its exponent.
       if (/ value: '(0000-00-00[ 0:.]*|-?1\.797693134862315\d)'$/.test(message)) return true;
-      // MySQL prints a value only up to its first zero byte.
-      const isCut = (value: string): boolean => value.startsWith(`${conversion?.value}\0`);
+      // MySQL prints a value only up to its first zero byte, and a DOUBLE beyond all decimals up to its exponent.
+      const isCut = (value: string): boolean =>
+        value.startsWith(`${conversion?.value}\0`) ||
+        (value.startsWith(`${conversion?.value}e`) && Math.abs(Number(value)) >= 1e81);
       if (conversion !== undefined && found.subexpressions.some((one) => valuesOf(one).some(isCut))) return true;
       // Shoal has to report a conversion that it cannot avoid.
       const isAvoidable = (one: Subexpression): boolean =>

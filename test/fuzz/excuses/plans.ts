@@ -8,6 +8,7 @@ import {
   hasType,
   hasValue,
   hasZeroDate,
+  isNumber,
   isTemporal,
   isText,
   rewriting,
@@ -114,6 +115,14 @@ export const PLAN_EXCUSES: readonly Excuse[] = [
       return /^(TIMESTAMP|ADDTIME|SUBTIME)\(/.test(one.shape) ? unlessZero('NULL') : [];
     },
   },
+  rewriting(
+    'zero-date',
+    ({ shape, operands: [operand] }, { conditions }) =>
+      /^(YEAR|QUARTER|MONTH|DAYOFMONTH|EXTRACT|DATE_FORMAT)\(/.test(shape) &&
+      conditions.sqlMode.includes('NO_ZERO_DATE') &&
+      isNumber(operand),
+    ({ template }) => `IF(FLOOR({0}) = 0, NULL, ${template})`,
+  ),
   rewriting(
     'zero-in-date',
     ({ shape, operands }) => NEEDS_DAY_NUMBER.test(shape) && operands.some(hasZeroPart),
