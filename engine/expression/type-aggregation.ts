@@ -65,6 +65,7 @@ function aggregateNonStrings(types: readonly FieldType[]): FieldType | undefined
   return undefined;
 }
 
+const BIGINT_DIGITS = 20;
 const INT_WIDTHS: readonly TypeName[] = ['year', 'tinyint', 'smallint', 'mediumint', 'int', 'bigint'];
 
 function aggregateNumbers(types: readonly FieldType[]): FieldType {
@@ -168,6 +169,9 @@ export function castToAggregated(
     case 'decimal':
       if (options.keepDigits === true || from.class === 'null') return castTo(expression, 'decimal', type.collation);
       if ((from.computedScale ?? 0) > type.scale) return expression;
+      // The result of a function such as ASCII may have more digits than MySQL declares.
+      if (from.class === 'int' && expression.kind === 'call')
+        return resolveCast(expression, { ...type, length: Math.max(type.length, BIGINT_DIGITS + type.scale) });
       return from.class === 'decimal' && from.scale === type.scale ? expression : resolveCast(expression, type);
     case 'int':
       return from.class === 'int' || from.class === 'null' ? expression : castNode(expression, type);

@@ -168,11 +168,13 @@ const simpleCase: FunctionDefinition = {
 
 /**
  * Unlike `=`, CASE compares a JSON document by its text, or as a DOUBLE against a number. A string compared with a date
- * need not be valid.
+ * need not be valid, and a number of two digits does not stand for a YEAR.
  */
 function caseComparison(operand: Expression, value: Expression, options: ResolveOptions): Expression {
   const isNumber = isNumeric(operand.type.class) || isNumeric(value.type.class);
   const plain = (side: Expression) => {
+    if (side.type.name === 'year' && [operand, value].every(({ type }) => isNumeric(type.class)))
+      return castNode(side, withNullable(bigintType(), side.type.nullable));
     if (side.type.class !== 'json') return side;
     return isNumber ? castTo(side, 'real', binaryCollation) : castJsonToText(side);
   };
