@@ -26,6 +26,7 @@ import { Changes } from './changes.ts';
 import { Choices } from './choices.ts';
 import { type Conditions, drawCollation, drawConditions, drawName, setStatement, systemZoneOf } from './conditions.ts';
 import type { Answers } from './evidence.ts';
+import { withHint } from './excuses/temporal.ts';
 import { countsChangedRows } from './explained.ts';
 import { Expressions } from './expressions.ts';
 import { largeQuery, largeTables } from './large-tables.ts';
@@ -205,9 +206,23 @@ export class Differ {
     return JSON.stringify(instants.ours.rows) === JSON.stringify(instants.theirs.rows) ? undefined : instants;
   }
 
-  #countInstants(sql: string, before: Answer, instants: Answers): void {
+  /**
+   * In the zone SYSTEM, MySQL reads a repeated time with the offset that the zone had when the server started. Returns
+   * its rows in UTC after the change in the same zone by name.
+   */
+  async #inNamedZone(sql: string, table: string): Promise<Answer | undefined> {
+    const { timeZone, effectiveZone } = this.#conditions;
+    if (timeZone !== 'SYSTEM') return undefined;
+    const mysql = this.#servers.theirs;
+    const { error } = await perform(mysql, withHint(sql, `SET_VAR(time_zone = '${effectiveZone}')`), table);
+    const rows = await readInUtc(mysql, table);
+    await mysql.run('ROLLBACK');
+    return error === undefined ? rows : undefined;
+  }
+
+  #countInstants(sql: string, before: Answer, instants: Answers, theirs = instants.theirs): void {
     const [difference] = differences(instants.ours, { ...instants.ours, rows: instants.theirs.rows }, true);
-    const excuse = hasPredictedInstants(sql, before, instants) ? 'repeated-hour' : undefined;
+    const excuse = hasPredictedInstants(sql, before, { ...instants, theirs }) ? 'repeated-hour' : undefined;
     this.#count(difference && this.#finding(`${sql}, read in UTC`, { difference, excuse }), instants);
   }
 
@@ -225,7 +240,7 @@ export class Differ {
     if (moved !== undefined && changed !== undefined) {
       const before = await readInUtc(this.#servers.ours, changed);
       if (found.every(({ ours, theirs }) => countsChangedRows(ours, theirs, before.rows, moved.ours.rows)))
-        return this.#countInstants(sql, before, moved);
+        return this.#countInstants(sql, before, moved, await this.#inNamedZone(sql, changed));
     }
     if (agree) return this.#count(undefined, answers);
     const inquiry = await this.#judge(statement, answers);

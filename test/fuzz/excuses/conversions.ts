@@ -11,6 +11,7 @@ import {
   hasValue,
   is,
   isNumber,
+  isTemporal,
   isText,
   reaches,
   rewriting,
@@ -93,7 +94,9 @@ function isValidIn(charset: string, bytes: string): string {
 export const CONVERSION_EXCUSES: readonly Excuse[] = [
   rewriting(
     'mix-of-character-sets',
-    ({ theirs, operands }) =>
+    ({ shape, theirs, operands }) =>
+      // Shoal does not convert the items after the one that matches.
+      (shape.startsWith('FIELD(') && theirs.error?.startsWith('3854 ') === true) ||
       (/^(12(67|70|71) |3854 .* from utf8mb4 to utf8mb3)/.test(theirs.error ?? '') &&
         operands.every((one) => one.theirs.error !== theirs.error)) ||
       // MySQL replaces the characters of a computed string that utf8mb3 lacks.
@@ -161,6 +164,18 @@ export const CONVERSION_EXCUSES: readonly Excuse[] = [
     'unused-operand',
     ({ ours, theirs, operands }) => ours.error !== undefined && theirs.error === undefined && operands.some(hasNull),
     (one) => wrapOperands(one, hasNull, (text) => `IFNULL(${text}, 1)`),
+  ),
+  rewriting(
+    'result-read-as-other-type',
+    ({ shape, operands: [needle, list] }) =>
+      shape.startsWith('FIND_IN_SET(') && needle?.isConstant === false && list?.type.startsWith('SET(') === true,
+    ({ template }) => template.replace('{1}', 'CONCAT({1})'),
+  ),
+  rewriting(
+    'overwritten-constant',
+    ({ shape, isConstant, operands: [operand] }) =>
+      /^CAST\(\? AS (CHAR|BINARY)/.test(shape) && isConstant && isTemporal(operand),
+    ({ template }) => template.replace('{0}', 'CONCAT({0})'),
   ),
   rewriting(
     'zero-byte-in-pattern',

@@ -409,6 +409,23 @@ const ALTERATIONS: readonly Example[] = [
     table: ['c1 DOUBLE', '255'],
   },
   {
+    kind: 'result-read-as-other-type',
+    sql: 'SELECT {FIND_IN_SET({t1.c1}, {t1.c1})} FROM r1 t1',
+    table: ["c1 SET('x','y')", "'y'"],
+  },
+  {
+    kind: 'overwritten-constant',
+    sql: "UPDATE r1 SET c1 = {CONCAT({CAST({DATE'2021-12-31'} AS CHAR(3))}, {1})} ORDER BY id",
+    table: ['c1 TEXT', "''", "''", "''"],
+    conditions: LENIENT,
+  },
+  {
+    kind: 'mix-of-character-sets',
+    sql: "SELECT {FIELD({t1.c1}, {'a'}, {'表'})} FROM r1 t1",
+    table: ['c1 VARCHAR(20)', "'a'"],
+    collation: LATIN1,
+  },
+  {
     kind: 'zero-byte-in-pattern',
     sql: "SELECT {{'a'} LIKE {t1.c1}} FROM r1 t1",
     table: ['c1 VARCHAR(20)', "X'0061'", "'a'"],

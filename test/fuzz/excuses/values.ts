@@ -67,7 +67,8 @@ const NOTATIONS: readonly Notation[] = [
   {
     kind: 'trailing-zeros',
     normalizer: (parts, found) =>
-      parts.some(is('fraction')) && converts(parts, found)
+      parts.some((one) => is('fraction')(one) || (is('json')(one) && hasValue(/\.\d+0\b/)(one))) &&
+      converts(parts, found)
         ? (value) =>
             value.replace(/(?<!:\d\d)(?:(\.\d*[1-9])0+|\.0+)\b/g, '$1').replace(/(?<![\d:])-(?=0(?![\d.:]))/g, '')
         : undefined,
@@ -136,7 +137,9 @@ function areSameRows(found: Case, notations: readonly Notation[]): boolean {
   };
   const theirs = normalized(rows.theirs);
   const isSame = (own: string | null, other: string | null, at: number): boolean =>
-    /INT|DECIMAL/.test(found.answers?.theirs.types[at] ?? 'INT') ? own === other : isSameValue(own, other);
+    /INT|DECIMAL/.test(found.answers === undefined ? 'INT' : (found.answers.theirs.types[at] ?? ''))
+      ? own === other
+      : isSameValue(own, other);
   return normalized(rows.ours).every((row, i) => row.every((value, at) => isSame(value, theirs[i]?.[at] ?? null, at)));
 }
 
