@@ -170,16 +170,20 @@ export class SqlPlanner implements StatementPlanner {
     request: PlanRequest,
     catalog: CatalogSnapshot,
     values = this.statistics.createPlanValues(request),
+    more?: Pick<PlanEnvironment, 'mayReadPast' | 'checks' | 'hasColumns'>,
   ): PlanEnvironment {
-    // The plan may be cached, so it must not retain the first execution's parameter values.
-    const { parameterValues: _, ...kept } = request;
-    return {
-      ...kept,
+    // Copying an object with this many fields is slow, so a statement's environment is built in one step.
+    const environment = {
+      ...request,
+      ...more,
+      // The plan may be cached, so it must not retain the first execution's parameter values.
+      parameterValues: undefined,
       catalog,
       present: this.#pinnedSchema !== undefined || 'past' in request ? this.catalog.snapshot() : undefined,
       pushDown: this.#wantsPushDown(request) ? this.catalog.storage.coprocessor : undefined,
-      figures: (table) => this.#tableEstimates(table, values),
+      figures: (table: TableInfo) => this.#tableEstimates(table, values),
     };
+    return environment;
   }
 
   environmentOf(request: PlanRequest): PlanEnvironment {
@@ -294,7 +298,8 @@ export class SqlPlanner implements StatementPlanner {
     try {
       const checks = new Map<string, PlanCheck>();
       const mayReadPast = statement.kind === 'query' || statement.kind === 'explain';
-      const environment: PlanEnvironment = { ...this.#planEnvironment(request, catalog, values), mayReadPast, checks };
+      const hasColumns = statement.kind === 'query' ? this.#columnarTables(request) : undefined;
+      const environment = this.#planEnvironment(request, catalog, values, { mayReadPast, checks, hasColumns });
       const plan = yield* this.#planWithValues(values, statement, source, request, environment);
       if (plan === undefined) return undefined;
       const hintsCheck = ignoredHintsCheck(statement);
@@ -375,26 +380,31 @@ export class SqlPlanner implements StatementPlanner {
     }
   }
 
+  /** Returns the test for tables whose columnar replica the session may read. */
+  #columnarTables(request: PlanRequest): (table: TableInfo) => boolean {
+    const { columns } = readEnginesOf(request);
+    return (table) => columns && this.#columnar?.isReady(table.id) === true;
+  }
+
   /** Plans a query on the row store or on columnar replicas. Throws error 1815. */
   *#prepare(query: QueryExpression, environment: PlanEnvironment, request: PlanRequest): Steps<PreparedQuery> {
-    const engines = readEngines(request.variable('session', 'tidb_isolation_read_engines').value);
+    const engines = readEnginesOf(request);
     const copies = this.#columnar;
-    const hasColumns = (table: TableInfo): boolean => engines.columns && copies?.isReady(table.id) === true;
     const available = { isReady: (tableId: number) => copies?.isReady(tableId) === true };
-    const overColumns = { ...environment, pushDown: undefined, hasColumns, isColumnar: hasColumns };
+    const overColumns = (): PlanEnvironment => ({ ...environment, pushDown: undefined, isColumnar: environment.hasColumns });
     if (engines.columns && !engines.rows) {
-      const plan = yield* prepareQueryYielding(query, { ...overColumns, readsOnlyColumns: true });
+      const plan = yield* prepareQueryYielding(query, { ...overColumns(), readsOnlyColumns: true });
       requireColumnarPlan(plan, available);
       return plan;
     }
     const needs = [...environment.needs];
-    const plan = yield* prepareQueryYielding(query, { ...environment, hasColumns });
+    const plan = yield* prepareQueryYielding(query, environment);
     if (!engines.columns) return plan;
     return chooseEngine({
       plan,
       copies: available,
       tableRows: (tableId) => this.catalog.statistics.rows(tableId) ?? 0,
-      overColumns: () => prepareQuery(query, { ...overColumns, needs }),
+      overColumns: () => prepareQuery(query, { ...overColumns(), needs }),
     });
   }
 
@@ -602,4 +612,8 @@ export class SqlPlanner implements StatementPlanner {
       return { database, table: name, originalTable: name, name: column.name, originalName: column.name, type, flags };
     });
   }
+}
+
+function readEnginesOf(request: PlanRequest): ReturnType<typeof readEngines> {
+  return readEngines(request.variable('session', 'tidb_isolation_read_engines').value);
 }

@@ -89,9 +89,9 @@ export interface PlanEnvironment {
   /**
    * Returns whether the table is read from its columnar replica unless a hint says otherwise. If absent, no table is.
    */
-  isColumnar?(table: TableInfo): boolean;
+  readonly isColumnar?: ((table: TableInfo) => boolean) | undefined;
   /** Returns whether the table has a columnar replica that a hint can select. */
-  hasColumns?(table: TableInfo): boolean;
+  readonly hasColumns?: ((table: TableInfo) => boolean) | undefined;
   /** If true, a hint cannot select the row store. */
   readonly readsOnlyColumns?: boolean | undefined;
   /** The privileges that the statement requires. Binding adds those for columns and views. */
