@@ -27,7 +27,7 @@ import {
   type WindowPlan,
 } from '../plan/logical-plan.ts';
 import { expressionsOf, firstSource } from '../plan/plan-walk.ts';
-import { planningCache } from '../plan/planning-cache.ts';
+import { PlanningCache } from '../plan/planning-cache.ts';
 import { equiKeys } from './equi-keys.ts';
 import { impliedByOr } from './rules/implied-conditions.ts';
 import { originOf, selectivityOf, selectivityOfAll } from './selectivity.ts';
@@ -39,7 +39,7 @@ const JSON_TABLE_ROWS = 2;
 /** Products of estimates are capped here, so that the costs derived from them stay finite. */
 const MAX_ROWS = 1e100;
 
-const rowEstimateCache = planningCache<LogicalPlan, number>();
+const rowEstimateCache = new PlanningCache<LogicalPlan, number>();
 
 /** Returns a finite number that is not negative, whatever the statistics say. Plans are immutable, so the result is cached. */
 export function estimateRows(plan: LogicalPlan): number {

@@ -4,7 +4,7 @@ import { memoized } from '../../../base/index.ts';
 import { childrenOf, type Join, type LogicalPlan } from '../plan/logical-plan.ts';
 import { bothJoinOrders, select } from '../plan/plan-builders.ts';
 import { hasSideEffects, sourcesOf } from '../plan/plan-walk.ts';
-import { planningCache } from '../plan/planning-cache.ts';
+import { PlanningCache } from '../plan/planning-cache.ts';
 import { usesAnyColumnar } from './access-path.ts';
 import { estimateRows } from './cardinality.ts';
 import { APPLY_ROW_COST, hashJoinCost, JOIN_OUTPUT_COST, SUBPLAN_START_COST } from './cost-units.ts';
@@ -12,7 +12,7 @@ import { choosePath } from './path-choice.ts';
 import { findLookup } from './physical-index-join.ts';
 import { pushDownPredicates } from './rules/predicate-pushdown.ts';
 
-const costCache = planningCache<LogicalPlan, number>();
+const costCache = new PlanningCache<LogicalPlan, number>();
 
 /** Returns the cost of reading all rows of a plan with the cheapest access paths and join methods. */
 export function readCost(plan: LogicalPlan): number {

@@ -9,7 +9,7 @@ import { type Expression, isGlobalIndex } from '../../../engine/index.ts';
 import { isRestricted } from '../plan/key-ranges.ts';
 import type { DataSource, SortItem } from '../plan/logical-plan.ts';
 import { hasDynamicRanges } from '../plan/physical-plan.ts';
-import { planningCache } from '../plan/planning-cache.ts';
+import { PlanningCache } from '../plan/planning-cache.ts';
 import {
   type AccessPath,
   conjunctsOf,
@@ -39,7 +39,7 @@ const TINY_TABLE_ROWS = 100;
 /** An index merge of at most this many rows returns its first row about as soon as a scan does. */
 const SMALL_INDEX_MERGE_ROWS = 100;
 
-const accessPathCache = planningCache<DataSource, readonly AccessPath[]>();
+const accessPathCache = new PlanningCache<DataSource, readonly AccessPath[]>();
 
 /** Returns the ways to read the table. Plans are immutable, so the result is cached. */
 export function accessPaths(source: DataSource): readonly AccessPath[] {

@@ -10,7 +10,7 @@ import {
   type PhysicalScan,
   physicalChildren,
 } from '../plan/physical-plan.ts';
-import { planningCache } from '../plan/planning-cache.ts';
+import { PlanningCache } from '../plan/planning-cache.ts';
 import { isUniqueKeyLookup } from './access-path.ts';
 import {
   APPLY_ROW_COST,
@@ -56,11 +56,13 @@ export const PLAN_TIME_ESTIMATES: RuntimeRowEstimates = {
   limitedRows: ({ consumedRows, estimatedRows }) => consumedRows ?? estimatedRows,
 };
 
+type CostCache = Pick<PlanningCache<PhysicalPlan, PlanCost>, 'get' | 'set'>;
+
 export class PhysicalCosts {
   readonly #estimates: RuntimeRowEstimates;
-  readonly #cache: Map<PhysicalPlan, PlanCost>;
+  readonly #cache: CostCache;
 
-  constructor(estimates: RuntimeRowEstimates = PLAN_TIME_ESTIMATES, cache = new Map<PhysicalPlan, PlanCost>()) {
+  constructor(estimates: RuntimeRowEstimates = PLAN_TIME_ESTIMATES, cache: CostCache = new Map()) {
     this.#estimates = estimates;
     this.#cache = cache;
   }
@@ -151,7 +153,7 @@ function scanFractionUntilLimit({ dag, lookup, scan, estimatedRows }: PhysicalRe
   return stopsEarly ? Math.min(1, estimatedRows / Math.max(1, outputRows(scan))) : 1;
 }
 
-const columnarPlans = planningCache<PhysicalPlan, boolean>();
+const columnarPlans = new PlanningCache<PhysicalPlan, boolean>();
 
 /** Returns whether the operator belongs to a pipeline that starts at a columnar replica. */
 function runsOnColumnarEngine(plan: PhysicalPlan): boolean {
@@ -230,7 +232,7 @@ export function sumCosts(costs: readonly PlanCost[], own = 0): PlanCost {
   );
 }
 
-const planTimeCosts = new PhysicalCosts(PLAN_TIME_ESTIMATES, planningCache());
+const planTimeCosts = new PhysicalCosts(PLAN_TIME_ESTIMATES, new PlanningCache());
 /** MySQL's EXPLAIN counts 0.1 for a row that is read in order. */
 const MYSQL_COST_SCALE = 0.1;
 

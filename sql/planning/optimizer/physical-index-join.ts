@@ -13,7 +13,7 @@ import {
   type PhysicalPlan,
 } from '../plan/physical-plan.ts';
 import { select } from '../plan/plan-builders.ts';
-import { planningCache } from '../plan/planning-cache.ts';
+import { PlanningCache } from '../plan/planning-cache.ts';
 import type { AccessPath } from './access-path.ts';
 import { estimateRows } from './cardinality.ts';
 import { cheapest, DISK_SEEK_COST, HASH_PROBE_COST } from './cost-units.ts';
@@ -61,7 +61,7 @@ export function findLookup(plan: Join): KeyLookup | undefined {
   return keyLookupCache.get(plan);
 }
 
-const keyLookupCache = planningCache<Join, KeyLookup | undefined>();
+const keyLookupCache = new PlanningCache<Join, KeyLookup | undefined>();
 
 function cheapestLookup(plan: Join): KeyLookup | undefined {
   const source = sourceOf(plan.right);

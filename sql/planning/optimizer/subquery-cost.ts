@@ -7,7 +7,7 @@ import { memoized } from '../../../base/index.ts';
 import { type Apply, childrenOf, type Join, type Limit, type LogicalPlan } from '../plan/logical-plan.ts';
 import { bothJoinOrders, firstRow } from '../plan/plan-builders.ts';
 import { isCorrelated, mapChildren, sourcesOf } from '../plan/plan-walk.ts';
-import { planningCache } from '../plan/planning-cache.ts';
+import { PlanningCache } from '../plan/planning-cache.ts';
 import { usesColumnar } from './access-path.ts';
 import { estimateRows, joinRows, rowGoalOf } from './cardinality.ts';
 import { readCost } from './cost.ts';
@@ -72,7 +72,7 @@ function engineCostFactor(plan: LogicalPlan): number {
   return sourcesOf(plan).some(usesColumnar) ? COLUMNAR_COST_FACTOR : 1;
 }
 
-const planCostCache = planningCache<LogicalPlan, number>();
+const planCostCache = new PlanningCache<LogicalPlan, number>();
 
 function planCost(plan: LogicalPlan): number {
   return memoized(planCostCache, plan, computeCost);

@@ -3,7 +3,7 @@
 import { memoized } from '../../../base/index.ts';
 import { childrenOf, type DataSource, type LogicalPlan, type PlanColumn } from './logical-plan.ts';
 import { computedColumns } from './plan-walk.ts';
-import { planningCache } from './planning-cache.ts';
+import { PlanningCache } from './planning-cache.ts';
 
 export interface ColumnOrigin {
   readonly source: DataSource;
@@ -13,7 +13,7 @@ export interface ColumnOrigin {
 /** By uid. */
 export type ColumnOrigins = ReadonlyMap<number, ColumnOrigin>;
 
-const originsCache = planningCache<LogicalPlan, ColumnOrigins>();
+const originsCache = new PlanningCache<LogicalPlan, ColumnOrigins>();
 
 /** Returns the origins of the columns of `plan` and of its inputs. Plans are immutable, so the result is cached. */
 export function columnOrigins(plan: LogicalPlan): ColumnOrigins {

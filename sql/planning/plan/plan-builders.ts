@@ -21,7 +21,7 @@ import type {
   WindowCall,
   WindowPlan,
 } from './logical-plan.ts';
-import { planningCache } from './planning-cache.ts';
+import { PlanningCache } from './planning-cache.ts';
 
 export function nullableColumns(columns: readonly PlanColumn[]): PlanColumn[] {
   return columns.map((column) =>
@@ -152,7 +152,7 @@ function swapSides(plan: Join): Join {
 }
 
 /** The optimizer caches its estimates by plan node, so each join is turned only once. */
-const swappedJoinCache = planningCache<Join, Join>();
+const swappedJoinCache = new PlanningCache<Join, Join>();
 
 /** Returns the join, and also its mirror image if the sides may be exchanged. */
 export function bothJoinOrders(plan: Join): readonly Join[] {

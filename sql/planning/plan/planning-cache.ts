@@ -3,15 +3,30 @@
  * A WeakMap would need no emptying, but each of its entries costs more than most of these values take to compute.
  */
 
-const caches: Map<object, unknown>[] = [];
+export class PlanningCache<Node extends object, Value> {
+  /** Each plan gets a new Map. A cleared one would keep all plans until a full collection (see `GcFriendlyMap`). */
+  #entries: Map<Node, Value> | undefined;
 
-/** Must be called only while a module is loaded. */
-export function planningCache<Node extends object, Value>(): Map<Node, Value> {
-  const cache = new Map<Node, Value>();
-  caches.push(cache);
-  return cache;
+  get(node: Node): Value | undefined {
+    return this.#entries?.get(node);
+  }
+
+  has(node: Node): boolean {
+    return this.#entries?.has(node) === true;
+  }
+
+  set(node: Node, value: Value): void {
+    if (this.#entries === undefined) usedCaches.push(this);
+    (this.#entries ??= new Map()).set(node, value);
+  }
+
+  clear(): void {
+    this.#entries = undefined;
+  }
 }
 
+const usedCaches: { clear(): void }[] = [];
+
 export function clearPlanningCaches(): void {
-  for (const cache of caches) if (cache.size > 0) cache.clear();
+  while (usedCaches.length > 0) usedCaches.pop()?.clear();
 }
