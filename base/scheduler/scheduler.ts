@@ -93,8 +93,9 @@ export class Scheduler {
     await this.yield();
   }
 
-  async waitWhileClientsAreActive(maxMs: number): Promise<void> {
-    for (let ms = 0; ms < maxMs && this.#clock.monotonicMs() - this.#lastRequestMs < RECENT_REQUEST_WINDOW_MS; ms++) {
+  /** Waits until no client has sent a request for `quietMs`, but for at most about `maxMs`. */
+  async waitWhileClientsAreActive(maxMs: number, quietMs = RECENT_REQUEST_WINDOW_MS): Promise<void> {
+    for (let ms = 0; ms < maxMs && this.#clock.monotonicMs() - this.#lastRequestMs < quietMs; ms++) {
       await new Promise<void>((resolve) => this.#timers.after(1, resolve));
     }
   }

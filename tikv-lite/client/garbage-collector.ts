@@ -24,11 +24,11 @@ import {
   PeriodicTask,
   reportIfBug,
   type Ts,
-  yieldNow,
 } from '../../base/index.ts';
 import type { PdClient } from '../../pd/index.ts';
 import { endOf } from '../kv/key-tree.ts';
-import type { GcCursor, RegionService } from '../txn/region-service.ts';
+import { GcPass } from '../txn/gc-pass.ts';
+import type { RegionService } from '../txn/region-service.ts';
 import { BackOff } from './back-off.ts';
 import type { ClientContext } from './client-context.ts';
 import { CollectorElection } from './collector-election.ts';
@@ -163,11 +163,9 @@ export class GarbageCollector implements GarbageCollection {
       await this.#options?.recordSafePoint?.(wanted).catch(reportIfBug);
       if (!(await this.#resolveAllLocks(wanted))) return 0;
       this.#collectedTs = wanted;
-      let removed = 0;
-      await this.#forEachRegion({ start: MIN_KEY }, async (region) => {
-        removed += await this.#cleanRegion(region, wanted);
-      });
-      return removed;
+      const pass = new GcPass(this.#context.timers, wanted, () => this.#isClosed);
+      await this.#forEachRegion({ start: MIN_KEY }, (region) => pass.clean(region));
+      return pass.removedRecords;
     }
     const safePoint = await authority.pd.advanceTxnSafePoint(wanted);
     this.#context.garbage.advance(safePoint);
@@ -207,7 +205,10 @@ export class GarbageCollector implements GarbageCollection {
   }
 
   /** Visits the regions of a range in turn. Returns the parts that it has skipped because they were unavailable. */
-  async #forEachRegion(range: KeyRange, work: (region: RegionService) => Promise<void>): Promise<readonly KeyRange[]> {
+  async #forEachRegion(
+    range: KeyRange,
+    work: (region: RegionService) => Promise<unknown>,
+  ): Promise<readonly KeyRange[]> {
     const skipped: KeyRange[] = [];
     let backOff: BackOff | undefined;
     for (let { start } = range; start < endOf(range) && !this.#isClosed; ) {
@@ -226,18 +227,6 @@ export class GarbageCollector implements GarbageCollection {
       start = endOf(part);
     }
     return skipped;
-  }
-
-  async #cleanRegion(region: RegionService, safePoint: Ts): Promise<number> {
-    let removed = 0;
-    let cursor: GcCursor | undefined = '' as GcCursor;
-    while (cursor !== undefined && !this.#isClosed) {
-      const slice = await region.collectGarbage(safePoint, cursor);
-      removed += slice.removedRecords;
-      cursor = slice.next;
-      await yieldNow(this.#context.timers);
-    }
-    return removed;
   }
 
   async #runRound(): Promise<void> {

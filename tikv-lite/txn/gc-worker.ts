@@ -4,20 +4,12 @@
  * new leader cleans the region.
  */
 
-import {
-  type Logger,
-  NO_TS,
-  PeriodicTask,
-  pause,
-  type RegionId,
-  type Timers,
-  type Ts,
-  yieldNow,
-} from '../../base/index.ts';
+import { type Logger, NO_TS, PeriodicTask, pause, type RegionId, type Timers, type Ts } from '../../base/index.ts';
 import type { PdClient } from '../../pd/index.ts';
 import { RegionError } from '../raftstore/region-kv.ts';
+import { GcPass } from './gc-pass.ts';
 import type { RegionHost } from './region-host.ts';
-import type { GcCursor, RegionService } from './region-service.ts';
+import type { RegionService } from './region-service.ts';
 
 export interface GcWorkerOptions {
   readonly host: RegionHost;
@@ -37,7 +29,8 @@ export class GcWorker {
   /** Safe points up to which regions led here are clean. */
   #lastSafePointByRegion = new Map<RegionId, Ts>();
   readonly #periodicTask: PeriodicTask;
-  #removedRecords = 0;
+  #pass: GcPass | undefined;
+  #removedInEarlierPasses = 0;
   #safePoint = NO_TS;
 
   constructor(options: GcWorkerOptions) {
@@ -58,7 +51,7 @@ export class GcWorker {
 
   /** The number of records removed since startup. */
   get removedRecords(): number {
-    return this.#removedRecords;
+    return this.#removedInEarlierPasses + (this.#pass?.removedRecords ?? 0);
   }
 
   /** A round in progress stops after its current slice. */
@@ -67,43 +60,34 @@ export class GcWorker {
   }
 
   async #runGcPass(): Promise<void> {
-    const { host, pd } = this.#options;
+    const { host, pd, timers } = this.#options;
     const { gcSafePoint } = await pd.getGcState();
     this.#safePoint = gcSafePoint;
     if (gcSafePoint === NO_TS) return;
+    const pass = new GcPass(timers, gcSafePoint, () => this.#periodicTask.isClosed);
+    this.#removedInEarlierPasses = this.removedRecords;
+    this.#pass = pass;
     const before = this.#lastSafePointByRegion;
     this.#lastSafePointByRegion = new Map();
     for (const region of host.regions) {
       const done = before.get(region.regionId) ?? NO_TS;
-      if (done >= gcSafePoint || (await this.#cleanWithRetries(region, gcSafePoint))) {
+      if (done >= gcSafePoint || (await this.#cleanWithRetries(region, pass))) {
         this.#lastSafePointByRegion.set(region.regionId, done > gcSafePoint ? done : gcSafePoint);
       }
       if (this.#periodicTask.isClosed) return;
     }
   }
 
-  async #cleanWithRetries(region: RegionService, safePoint: Ts): Promise<boolean> {
+  /** Returns false if the region has moved or keeps rejecting requests. */
+  async #cleanWithRetries(region: RegionService, pass: GcPass): Promise<boolean> {
     for (let attempt = 0; attempt < MAX_ATTEMPTS && !this.#periodicTask.isClosed; attempt++) {
-      if (await this.#collectRegionGarbage(region, safePoint)) return true;
+      try {
+        return await pass.clean(region);
+      } catch (error) {
+        if (!(error instanceof RegionError)) throw error;
+      }
       await pause(this.#options.timers, RETRY_PAUSE_MS);
     }
     return false;
-  }
-
-  /** Returns false if the region has moved or currently rejects requests. */
-  async #collectRegionGarbage(region: RegionService, safePoint: Ts): Promise<boolean> {
-    let cursor: GcCursor | undefined = '' as GcCursor;
-    try {
-      while (cursor !== undefined && !this.#periodicTask.isClosed) {
-        const slice = await region.collectGarbage(safePoint, cursor);
-        this.#removedRecords += slice.removedRecords;
-        cursor = slice.next;
-        await yieldNow(this.#options.timers);
-      }
-    } catch (error) {
-      if (error instanceof RegionError) return false;
-      throw error;
-    }
-    return cursor === undefined;
   }
 }
