@@ -31,8 +31,8 @@ export interface Host {
   heapResidentBytes?(): number;
   /** Runs a full garbage collection synchronously. */
   collectGarbage?(): void;
-  /** Sets the factor by which the heap grows between two full collections. Undefined leaves it to the runtime. */
-  setHeapGrowth?(factor: number | undefined): void;
+  /** Sets the factor by which the heap grows between two full collections. */
+  setHeapGrowth?(factor: number): void;
   /** The memory of the machine, or the container's limit if that is lower. */
   readonly memoryBytes: number;
   /** The memory budget of the server, and the heap's share of it. Without one, the server may fill its heap. */

@@ -1,7 +1,7 @@
 /**
- * Keeps garbage from filling more of the heap than the memory budget gives it. The heap limit of a running process
- * cannot be changed, and below that limit V8 lets the heap grow to as much as four times its live objects. So the
- * growth that V8 allows between two full collections is lowered as the heap approaches its share.
+ * Sets how much the heap may grow between two full collections. The heap limit of a running process cannot be changed,
+ * so the growth is lowered as the heap approaches its share of the memory budget. V8's own choice also fails far below
+ * that share: under a moderate load it allows a few megabytes, and the frequent collections decide the p99 latency.
  */
 
 import type { Host, Timers } from '../env/env.ts';
@@ -14,12 +14,12 @@ const MIN_GROWTH = 1.2;
 const MAX_GROWTH = 4;
 
 /**
- * Returns the factor by which the heap may grow, or undefined if it needs no limit. It leaves room for growing twice,
- * because the heap may grow once before the factor is next adjusted.
+ * Returns the factor by which the heap may grow. It leaves room for growing twice, because the heap may grow once before
+ * the factor is next adjusted.
  */
-export function heapGrowthFor(usedBytes: number, shareBytes: number): number | undefined {
+export function heapGrowthFor(usedBytes: number, shareBytes: number): number {
   const factor = Math.floor(10 * Math.sqrt(shareBytes / usedBytes)) / 10;
-  return factor >= MAX_GROWTH ? undefined : Math.max(MIN_GROWTH, factor);
+  return Math.min(MAX_GROWTH, Math.max(MIN_GROWTH, factor));
 }
 
 /** Paces the garbage collector of the whole process until the returned task is closed. */

@@ -83,7 +83,7 @@ test('the memory reported per component adds up to that of the process and its c
 test('the heap may grow less between garbage collections as it approaches its part of the memory budget', () => {
   assert.deepEqual(
     [10, 100, 400, 900].map((used) => heapGrowthFor(used, 400)),
-    [undefined, 2, 1.2, 1.2],
+    [4, 2, 1.2, 1.2],
   );
 });
 

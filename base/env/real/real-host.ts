@@ -88,8 +88,8 @@ function cpuTimes(): CpuTimes {
   };
 }
 
-/** V8 reads this flag after each full collection. With 0 it chooses the growth itself. */
-function setHeapGrowth(factor = 1): void {
+/** V8 reads this flag after each full collection. */
+function setHeapGrowth(factor: number): void {
   setFlagsFromString(`--heap-growing-percent=${Math.round((factor - 1) * 100)}`);
 }
 
