@@ -3,7 +3,7 @@
  * converted exactly.
  */
 
-import { codeUnitBytes } from '../../charset/charset.ts';
+import { codeUnitBytes, padToCodeUnits } from '../../charset/charset.ts';
 import type { Collation } from '../../charset/collation.ts';
 import { UNICODE_CHARSETS } from '../../charset/collations.ts';
 import { formatBytesForError } from '../../charset/valid-prefix.ts';
@@ -13,6 +13,7 @@ import { callOf, type Expression } from '../expression.ts';
 import { isTextual } from '../functions/type-groups.ts';
 import { castDefinition, converter } from './cast.ts';
 import { castToText } from './implicit-cast.ts';
+import { isRuntimeConstant } from './operand-cast.ts';
 
 const FUNCTION_NAME = 'to charset';
 
@@ -44,8 +45,10 @@ export const losslessCastFunction = castDefinition(FUNCTION_NAME, (call) => {
   const source = call.args[0]!;
   const convert = converter(source, call.type);
   const [from, to] = [source.type.charset, call.type.charset];
+  // As in MySQL, only a constant gets the leading zero bytes that complete its first character.
+  const isPadded = isRuntimeConstant(source);
   return (context, value) => {
-    if (value instanceof Uint8Array && to.decode(value) === undefined)
+    if (value instanceof Uint8Array && to.decode(isPadded ? padToCodeUnits(value, to) : value) === undefined)
       throw sqlErrors.cannotConvertString(formatBytesForError(value), from.name, to.name);
     const text = convert(context, value) as string | null;
     if (text === null || to.canEncode(text)) return text;

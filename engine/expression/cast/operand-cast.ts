@@ -85,7 +85,7 @@ export function isBigintBesideDouble(column: Expression, beside: Expression): bo
   return isBigint && beside.type.class === 'real' && isRuntimeConstant(beside) && !hasSubquery(beside);
 }
 
-function hasSubquery(expression: Expression): boolean {
+export function hasSubquery(expression: Expression): boolean {
   if (expression.kind === 'call') return expression.args.some(hasSubquery);
   return expression.kind === 'parameter' && expression.origin === 'subquery';
 }

@@ -29,6 +29,7 @@ import {
   castNumberToTime,
   castToExactNumber,
   exceedsDoublePrecision,
+  hasSubquery,
   isBigintBesideDouble,
   isPlaceholder,
   isRuntimeConstant,
@@ -81,7 +82,7 @@ function comparisonTypeOf(left: Expression, right: Expression, required?: DateRu
 
 /** A JSON literal that is compared with a BIGINT column is read as a number, so that "5" equals 5. */
 function isJsonLiteralAgainstBigint(json: Expression, beside: Expression): boolean {
-  const isColumn = beside.kind === 'column' && beside.type.name === 'bigint';
+  const isColumn = beside.kind === 'column' && beside.type.name === 'bigint' && beside.isPredicate !== true;
   return isColumn && json.type.class === 'json' && hasOnlyLiterals(json);
 }
 
@@ -234,7 +235,7 @@ function isNumberWithZeroInDate(expression: Expression): boolean {
 function isConvertibleToYear(expression: Expression): boolean {
   const { class: typeClass } = expression.type;
   if (isPlaceholder(expression)) return typeClass === 'datetime';
-  return isRuntimeConstant(expression) && !['json', 'null', 'time'].includes(typeClass);
+  return isRuntimeConstant(expression) && !hasSubquery(expression) && !['json', 'null', 'time'].includes(typeClass);
 }
 
 /**

@@ -254,22 +254,30 @@ function temporalOfNumber(context: EvaluationContext, value: Decimal): DateTime 
 
 const timeDiff = immutableBinary('timediff', {
   resolve: (args, options) => {
-    const operands = args.map((arg) => temporalArgument(arg, options));
+    const hasDate = args.some(({ type }) => type.class === 'datetime');
+    const operands = args.map((arg) =>
+      hasDate && isNumeric(arg.type.class)
+        ? castTo(arg, 'datetime', options.collationConnection)
+        : temporalArgument(arg, options),
+    );
     return callOf('timediff', operands, timeType(Math.max(...args.map(fractionalSecondsPrecision))));
   },
-  bind: () => (context, x: Datum, y: Datum) => {
+  bind: (call) => (context, x: Datum, y: Datum) => {
     const left = temporalOf(context, x);
     const right = temporalOf(context, y);
     if (left === null || right === null) return null;
-    if (typeof left === 'number' && typeof right === 'number') return clampToTimeRange(context, left - right);
+    if (typeof left === 'number' && typeof right === 'number')
+      return clampToTimeRange(context, left - right, call.type.scale);
     if (typeof left === 'number' || typeof right === 'number') return null;
-    return clampToTimeRange(context, (left.dayNumber - right.dayNumber) * MICROS_PER_DAY + left.micros - right.micros);
+    const micros = (left.dayNumber - right.dayNumber) * MICROS_PER_DAY + left.micros - right.micros;
+    return clampToTimeRange(context, micros, call.type.scale);
   },
 });
 
-function clampToTimeRange(context: EvaluationContext, micros: number): number {
+/** The warning shows `fsp` digits of the fraction. */
+function clampToTimeRange(context: EvaluationContext, micros: number, fsp: number): number {
   const value = clampTime(micros);
-  if (value !== micros) reportTruncated(context, 'time', timeText(micros, micros % MICROS_PER_SECOND === 0 ? 0 : 6));
+  if (value !== micros) reportTruncated(context, 'time', timeText(micros, fsp));
   return value;
 }
 
@@ -288,7 +296,7 @@ function defineAddTime(name: string, sign: 1 | -1): FunctionDefinition {
       if (value === null) return null;
       const sum =
         typeof value === 'number'
-          ? clampToTimeRange(context, value + sign * micros)
+          ? clampToTimeRange(context, value + sign * micros, 0)
           : plusTime(context, value, sign * micros);
       if (sum === null || call.type.class !== 'string') return sum;
       if (typeof sum !== 'number') return dateTimeText(sum);

@@ -129,19 +129,22 @@ function insertAt(root: JsonNode, legs: readonly PathLeg[], value: JsonNode): Js
   return insertArrayElement(root, legs, value);
 }
 
-function defineMergeFunction(name: string, evaluate: (args: JsonArguments) => Datum): FunctionDefinition {
+function defineMergeFunction(
+  name: string,
+  evaluate: (args: JsonArguments) => Datum,
+  acceptsNull = false,
+): FunctionDefinition {
   return jsonFunction({
     name,
     minArgs: 2,
     role: () => 'document',
     result: JSON_RESULT,
-    acceptsNull: true,
+    acceptsNull,
     evaluate,
   });
 }
 
 function mergeAll(args: JsonArguments): Datum {
-  if (args.hasNull()) return null;
   let merged = args.node(0) as JsonNode;
   for (let i = 1; i < args.count; i++) merged = mergePreserving(merged, args.node(i) as JsonNode);
   return new Json(merged);
@@ -174,5 +177,5 @@ export const jsonWriteFunctions: readonly FunctionDefinition[] = [
   jsonRemove,
   defineMergeFunction('json_merge_preserve', mergeAll),
   defineMergeFunction('json_merge', mergeAll),
-  defineMergeFunction('json_merge_patch', patchAll),
+  defineMergeFunction('json_merge_patch', patchAll, true),
 ];
