@@ -33,8 +33,15 @@ function inUtf8mb4(collation: string): (text: string) => string {
 
 /** The operands are converted to utf8mb4, and get one of the collations that MySQL refuses to mix. */
 function unicodeForms(one: Subexpression, { conditions }: Circumstances): readonly string[] {
-  const named = one.theirs.error?.match(/(?<=\()\w+_(ci|cs|bin)(?=,)/g) ?? [];
-  const collations = new Set([...named, conditions.connectionCollation, 'utf8mb4_general_ci', 'utf8mb4_bin']);
+  const namedAs = (derivation: string): readonly string[] =>
+    one.theirs.error?.match(new RegExp(`(?<=\\()\\w+_(ci|cs|bin)(?=,${derivation})`, 'g')) ?? [];
+  const collations = new Set([
+    ...namedAs('IMPLICIT'),
+    ...namedAs(''),
+    conditions.connectionCollation,
+    'utf8mb4_general_ci',
+    'utf8mb4_bin',
+  ]);
   return [...collations].map((collation) => wrapOperands(one, is('string'), inUtf8mb4(collation)));
 }
 
@@ -114,6 +121,7 @@ export const CONVERSION_EXCUSES: readonly Excuse[] = [
         wrapOperands(one, is('binary'), (text) => `IF(${isValidIn(charset, text)}, ${text}, NULL)`),
         wrapOperands(one, is('binary'), (text) => `CONVERT(${text} USING ${charset})`),
         wrapOperands(one, is('string'), (text) => `CAST(${text} AS BINARY)`),
+        wrapOperands(one, is('binary'), (text) => `CAST(${text} AS BINARY)`),
       ];
     },
   ),

@@ -236,6 +236,23 @@ const RESULTS: readonly Example[] = [
     sql: 'SELECT {{t1.c1} = {SEC_TO_TIME({0.5})}} FROM r1 t1',
     table: ['c1 TIME', "'00:00:01'", "'00:00:02'"],
   },
+  { kind: 'last-digit', sql: 'SELECT {MOD({4000000000}, {LN({3})})}' },
+  {
+    kind: 'distinct-zeros',
+    sql: "SELECT {COUNT(DISTINCT {CEILING({t1.c1})}, {'a'})} FROM r1 t1",
+    table: ['c1 DOUBLE', '0', '-0.5'],
+  },
+  {
+    kind: 'copied-value',
+    sql: 'SELECT t1.c2, {MAX({CONVERT({t1.c1} USING utf8mb4)})} FROM r1 t1 GROUP BY t1.c2',
+    table: ['c1 VARCHAR(20), c2 INT', "'A', 1", "'zebra', 2"],
+    collation: UTF16,
+  },
+  {
+    kind: 'quantified-comparison',
+    sql: 'SELECT {{9.5} > ALL (SELECT {t2.c1} FROM r1 t2)} FROM r1 t1',
+    table: ['c1 VARCHAR(5) NOT NULL', "'9'", "'10'"],
+  },
   { kind: 'rounded-quotient', sql: 'SELECT {SEC_TO_TIME({{2} / {3}})}' },
   {
     kind: 'optimized-condition',

@@ -3,6 +3,7 @@
 import type { Subexpression } from '../evidence.ts';
 import type { Excuse } from './excuse.ts';
 import {
+  AGGREGATE,
   argumentsOf,
   choicesOf,
   comparedOf,
@@ -35,7 +36,7 @@ function asComparisons(one: Subexpression): string {
 function isCondition(one: Subexpression): boolean {
   return (
     is('integer')(one) &&
-    /^(TRUE|FALSE|1 = 1)$|^(\?|\(\?, \?\)) ([<>=]|[A-Z])|^NOT /.test(one.shape) &&
+    /^(TRUE|FALSE|1 = 1)$|^(\?|\(\?, \?\)) ([<>=]|[A-Z])|^(NOT|EXISTS) /.test(one.shape) &&
     !/ (DIV|MOD) /.test(one.shape)
   );
 }
@@ -76,6 +77,18 @@ function dependsOnReader(one: Subexpression): boolean {
   );
 }
 
+/** Spells out IN, ANY or ALL with a subquery as a search for a row that decides it, and for one that compares as NULL. */
+function asSearches({ template, theirs }: Subexpression): readonly string[] {
+  const [, left, operator, value, table, condition = 'TRUE'] =
+    /^(\{0\}) (IN|NOT IN|= ANY|> ALL) \(SELECT (\{1\}) FROM (.+? t\d+)(?: WHERE (.+))?\)$/.exec(template) ?? [];
+  if (operator === undefined || theirs.error !== undefined) return [];
+  const [comparison, decisive] = operator === '> ALL' ? ['>', 'FALSE'] : ['=', 'TRUE'];
+  const exists = (outcome: string): string =>
+    `EXISTS (SELECT 1 FROM ${table} WHERE IF((${condition}) AND ((${left}) ${comparison} (${value})) IS ${outcome}, RAND() < 2, FALSE))`;
+  const result = `CASE WHEN ${exists(decisive)} THEN ${decisive} WHEN ${exists('NULL')} THEN NULL ELSE NOT ${decisive} END`;
+  return [operator === 'NOT IN' ? `(NOT ${result})` : `(${result} = 1)`];
+}
+
 /** Longer strings are not generated for searches. */
 const MAX_SEARCHED_LENGTH = 64;
 
@@ -92,6 +105,21 @@ function asSubstringComparisons(one: Subexpression): string {
     return ` WHEN ${start} <= ${i + 1} AND CONCAT(${needle}, '.') IN (${parts.join(', ')}) THEN ${i + 1}`;
   });
   return `(CASE WHEN ${one.template} IS NULL OR ${start} < 1 THEN ${one.template} WHEN LENGTH(${needle}) = 0 THEN IF(${start} <= CHAR_LENGTH(${text}) + 1, ${start}, 0)${branches.join('')} ELSE 0 END)`;
+}
+
+const TRANSCENDENTAL = /^(LN|LOG|LOG2|LOG10|EXP|POW|SIN|COS|TAN|ATAN|ATAN2)\(/;
+/** A quotient of two logarithms may be off by this many units in the last place. */
+const MAX_LAST_PLACE_ERROR = 3;
+
+/** Returns forms in which each of MySQL's values becomes Shoal's, if that is one of the neighboring doubles. */
+function withOwnLastDigits({ template, ours, theirs }: Subexpression): readonly string[] {
+  const branches = theirs.rows.flatMap(([value], i) => {
+    const [own, other] = [Number(ours.rows[i]?.[0]), Number(value)];
+    const isNeighbor =
+      own !== other && Math.abs(own - other) <= MAX_LAST_PLACE_ERROR * Number.EPSILON * Math.abs(other);
+    return isNeighbor ? ` WHEN ${other.toExponential()} THEN ${own.toExponential()}` : [];
+  });
+  return branches.length === 0 ? [] : [`(CASE ${template}${[...new Set(branches)].join('')} ELSE ${template} END)`];
 }
 
 export const OPERAND_EXCUSES: readonly Excuse[] = [
@@ -142,12 +170,12 @@ export const OPERAND_EXCUSES: readonly Excuse[] = [
   ),
   rewriting(
     'replace-inside-conversion',
-    ({ shape, sql }) => /^CONVERT\(|^CAST\(\? AS CHAR/.test(shape) && sql.includes('REPLACE('),
+    ({ shape, sql }) => /^CONVERT\(|^CAST\(\? AS CHAR/.test(shape) && /(REPLACE|INSERT)\(/.test(sql),
     (one) => wrapOperands(one, is('string'), (text) => `CAST(CAST(${text} AS BINARY) AS CHAR CHARSET utf8mb4)`),
   ),
   rewriting(
     'aggregate-of-constant-subquery',
-    ({ shape, sql }) => /^(COUNT\(DISTINCT|GROUP_CONCAT\()/.test(shape) && sql.includes('(SELECT '),
+    ({ shape, sql }) => AGGREGATE.test(shape) && sql.includes('(SELECT '),
     (one) =>
       wrapOperands(
         one,
@@ -208,6 +236,13 @@ export const OPERAND_EXCUSES: readonly Excuse[] = [
       one.shape.startsWith('CAST')
         ? asJson('{0}', one.operands[0]!)
         : wrapOperands(one, isMember, (text) => `CONCAT(${text})`),
+  ),
+  { kind: 'quantified-comparison', forms: asSearches },
+  rewriting('last-digit', ({ shape }) => TRANSCENDENTAL.test(shape), withOwnLastDigits),
+  rewriting(
+    'distinct-zeros',
+    ({ shape, operands }) => shape.startsWith('COUNT(DISTINCT ') && operands.some(hasValue(/^-0$/)),
+    (one) => wrapOperands(one, is('fraction'), (text) => `(${text} + 0)`),
   ),
   rewriting(
     'bit-column',

@@ -33,14 +33,11 @@ function mayBeDecidedEarly(condition: Subexpression): boolean {
   return isConstant || / AND |SELECT |^\(.*\) (=|IN) \(/.test(condition.sql);
 }
 
-/** Returns the statement with NULL for the innermost subexpressions that raise MySQL's error on both servers. */
-export function withoutFailingParts({
-  error = '',
-  subexpressions,
-  roots,
-  template,
-  rewrite,
-}: AnalyzedStatement): readonly string[] {
+/** Returns the innermost subexpressions that raise the error on both servers, unless the statement has to evaluate one. */
+function avoidableFailures(
+  { subexpressions, roots, template }: AnalyzedStatement,
+  error: string,
+): readonly Subexpression[] {
   // MySQL converts a computed constant before it reads any row.
   const isUnconvertible = (ours: Answer, theirs: Answer): boolean =>
     ours.error?.startsWith('3854 ') === true && theirs.error === error && /^12(67|70) /.test(error);
@@ -59,8 +56,17 @@ export function withoutFailingParts({
   const isUnavoidable = hasRows && roots.some((root) => fails(root.expression) && isAlwaysEvaluated(root));
   const isAboutData =
     DATA_ERRORS.has(numberOf(error)) || innermost.some((one) => isUnconvertible(one.ours, one.theirs));
-  if (!isAboutData || innermost.length === 0 || isUnavoidable) return [];
-  return [rewrite(new Map(innermost.map((one) => [one, 'NULL'])))];
+  return isAboutData && !isUnavoidable ? innermost : [];
+}
+
+/** Returns the statement with NULL for the parts that raise MySQL's error, and also for those whose errors it hides. */
+export function withoutFailingParts(statement: AnalyzedStatement): readonly string[] {
+  const { error = '', subexpressions, rewrite } = statement;
+  const first = avoidableFailures(statement, error);
+  if (first.length === 0) return [];
+  const errors = new Set(subexpressions.flatMap(({ theirs }) => theirs.error ?? []));
+  const all = [...first, ...[...errors].flatMap((hidden) => avoidableFailures(statement, hidden))];
+  return [first, all].map((parts) => rewrite(new Map(parts.map((one) => [one, 'NULL']))));
 }
 
 /** MySQL can neither use an index for such a condition, nor propagate constants in it. */
@@ -90,7 +96,9 @@ function withoutCopies({ template, roots, subexpressions, rewrite }: AnalyzedSta
   return [
     withBaseTables(rewrite()),
     ...(/ (UNION|ORDER BY|GROUP BY) /.test(template) ? [withBaseTables(rewrite(undefined, widened))] : []),
-    ...(template.includes(' GROUP BY ') ? [rewrite(new Map(exact))] : []),
+    ...(template.includes(' GROUP BY ')
+      ? [rewrite(new Map(exact)), rewrite().replace('SELECT ', '$&SQL_BIG_RESULT ')]
+      : []),
   ];
 }
 

@@ -60,6 +60,7 @@ export const TIME = /^-?\d{2,3}:[0-5]\d:[0-5]\d(\.\d+)?$/;
 /** Operators and functions that bring their operands to a common type. */
 export const COMPARING =
   /^\? (<=>|<>|[<>]=?|=|(NOT )?(IN|BETWEEN)) |^\(\?, \?\) |^(GREATEST|LEAST|NULLIF|STRCMP)\(|^CASE \? WHEN/;
+export const AGGREGATE = /^(COUNT|SUM|AVG|MIN|MAX|BIT_(AND|OR|XOR)|STD|VAR_SAMP|GROUP_CONCAT)\(/;
 export const CHOOSING = /^(IF|IFNULL|COALESCE|NULLIF|ELT|GREATEST|LEAST)\(|^CASE /;
 
 /** Returns the operands of which IF and similar functions return one. */

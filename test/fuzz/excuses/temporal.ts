@@ -24,6 +24,7 @@ const isTimestamp = hasType(/^TIMESTAMP/);
 const WITH_OFFSET = '^[0-9]+-[0-9]+-[0-9]+ [0-9:.]+[+-]';
 const READS_TEMPORAL =
   / AS (DATE|TIME)|^\w*(YEAR|MONTH|DAY|WEEK|QUARTER|HOUR|MINUTE|SECOND|DATE|TIME|EXTRACT)\w*\(| INTERVAL /;
+const isBeyondSigned = (one: Subexpression): boolean => is('integer')(one) && reaches(2 ** 63)(one);
 const hasBareDate = hasValue(/^\d{4}-\d\d-\d\d$/);
 
 function withMidnight(text: string, operand: Subexpression): string {
@@ -148,6 +149,11 @@ export const TEMPORAL_EXCUSES: readonly Excuse[] = [
     (one) => wrapOperands(one, hasBareDate, withMidnight),
   ),
   rewriting(
+    'date-string-as-time',
+    ({ shape, operands }) => shape.startsWith('TIMEDIFF(') && operands.some(is('date')) && operands.some(isNumber),
+    () => 'TIMEDIFF(CAST({0} AS DATETIME), CAST({1} AS DATETIME))',
+  ),
+  rewriting(
     'date-as-added-time',
     ({ shape, operands: [, amount] }) =>
       /^(ADDTIME|SUBTIME|TIMESTAMP)\(/.test(shape) && hasValue(/^\d{4}-\d\d-\d\d|^\d{11}/)(amount),
@@ -192,8 +198,14 @@ export const TEMPORAL_EXCUSES: readonly Excuse[] = [
       ),
   ),
   rewriting(
+    'number-beyond-bigint',
+    (one) => (isTemporal(one) || READS_TEMPORAL.test(one.shape)) && one.operands.some(isBeyondSigned),
+    (one) => wrapOperands(one, isBeyondSigned, (text) => `CAST(${text} AS DECIMAL(20))`),
+  ),
+  rewriting(
     'extreme-of-year-cast',
-    ({ shape, operands }) => /^M(IN|AX)\(/.test(shape) && operands.some((one) => one.shape === 'CAST(? AS YEAR)'),
+    ({ shape, operands }) =>
+      /^M(IN|AX)\(|^\(SELECT /.test(shape) && operands.some((one) => one.shape === 'CAST(? AS YEAR)'),
     (one) => wrapOperands(one, is('year'), (text) => `CAST(${text} AS UNSIGNED)`),
   ),
   rewriting(

@@ -91,19 +91,23 @@ const NOTATIONS: readonly Notation[] = [
     kind: 'long-time-in-json',
     normalizer: (parts) => {
       const times = parts.some(is('json')) ? parts.filter(is('time')).flatMap(valuesOf) : [];
-      const long = times.flatMap((time) => /\d+:\d\d:\d\d/.exec(time) ?? []);
+      const long = times
+        .flatMap((time) => /\d+:\d\d:\d\d/.exec(time) ?? [])
+        .filter((time) => Number.parseInt(time, 10) >= 24);
       if (long.length === 0) return undefined;
       // MySQL keeps five bits of the hours, and may take the other bits for days.
       const withHours = (time: string, hoursOf: (hours: number) => number): string =>
         time.replace(/^\d+/, (hours) => String(hoursOf(Number(hours))).padStart(2, '0'));
-      const wrapped = new Map(
-        long.flatMap((time) =>
-          [time, withHours(time, (hours) => (hours >> 5) * 24 + (hours % 32))].map(
-            (shown) => [shown, withHours(time, (hours) => hours % 32)] as const,
-          ),
-        ),
+      const shown = new Set(
+        long.flatMap((time) => [
+          time,
+          withHours(time, (hours) => hours % 32),
+          withHours(time, (hours) => (hours >> 5) * 24 + (hours % 32)),
+        ]),
       );
-      return (value) => value.replace(/\d+:\d\d:\d\d/g, (time) => wrapped.get(time) ?? time);
+      // One time may be shown like another, and all of its notations have the same last three bits.
+      return (value) =>
+        value.replace(/\d+:\d\d:\d\d/g, (time) => (shown.has(time) ? withHours(time, (hours) => hours % 8) : time));
     },
   },
   {
