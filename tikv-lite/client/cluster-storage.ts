@@ -1,6 +1,6 @@
 /** `Storage` over the stores of a cluster: regions are located through PD and called over the network. */
 
-import { type KeyRange, PeriodicTask, randomHex, type Ts, type ValueOrPromise } from '../../base/index.ts';
+import { chain, type KeyRange, PeriodicTask, randomHex, type Ts, type ValueOrPromise } from '../../base/index.ts';
 import { type PdClient, PdError } from '../../pd/index.ts';
 import type { OwnStore } from '../txn/kv-service.ts';
 import { ChangeNotices } from './change-notices.ts';
@@ -135,9 +135,10 @@ export class ClusterStorage extends ClientStorage {
 
   /** Also waits until the safe point is known, because every transaction begins here and must not read before that. */
   override currentTs(): ValueOrPromise<Ts> {
-    const ts = super.currentTs();
-    if (this.context.garbage.isKnown) return ts;
-    return Promise.all([ts, this.#waitForSafePoint()]).then(([known]) => known);
+    // The lease may expire while the timestamp request waits for a new PD leader.
+    return chain(super.currentTs(), (ts) =>
+      this.context.garbage.isKnown ? ts : this.#waitForSafePoint().then(() => ts),
+    );
   }
 
   /**

@@ -106,3 +106,22 @@ test('destroyRange clears a range over several regions although the region cache
   for (const key of ['a', 'l', 'n', 'z']) values.push(await stores.read(client.storage, key));
   assert.deepEqual(values, ['1', undefined, undefined, '4']);
 });
+
+test('a transaction can read if the lease of the safe point has expired while it waited for its timestamp', async () => {
+  const stores = await Stores.open({ seed: 44, stores: 3 });
+  const { world, pd } = stores;
+  const { getGcState, getTs } = pd;
+  const { storage } = stores.client(pd);
+  await stores.write(storage, { a: '1' });
+  let endOutage = (): void => undefined;
+  const outage = new Promise<void>((resolve) => {
+    endOutage = resolve;
+  });
+  pd.getGcState = () => Promise.reject(new PdError('unavailable', 'cut off'));
+  pd.getTs = () => outage.then(() => getTs.call(pd));
+  const read = Promise.resolve(storage.currentTs()).then((ts) => storage.snapshot(ts).get(keyOf('a')));
+  await world.run(65_000);
+  pd.getGcState = getGcState;
+  endOutage();
+  assert.equal(text(await world.settle(read)), '1');
+});
