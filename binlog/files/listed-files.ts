@@ -109,7 +109,10 @@ async function verifyFileComplete(
 export async function truncateToCheckpoint(log: LogDirectory, { file, position }: Checkpoint): Promise<void> {
   const { disk, directory } = log;
   for (const number of (await fileNumbers(log)).toReversed()) {
-    if (number > file) await disk.remove(`${directory}/${logName(number)}`);
+    if (number <= file) break;
+    await disk.remove(`${directory}/${logName(number)}`);
+    // A file that came back after a power loss would make its removed or truncated predecessor look damaged.
+    await disk.syncDirectory(directory);
   }
   await withResource(await disk.open(`${directory}/${logName(file)}`, { create: false }), async (last) => {
     await last.truncate(position);

@@ -187,3 +187,24 @@ test('losing the checkpoint file does not duplicate transactions that share a co
   await world.settle(again.close());
   assert.deepEqual(await world.settle(filesOf(machine.disk)), expected);
 });
+
+test('a power loss during recovery leaves no later file behind the truncated one', async () => {
+  for (let seed = 1; seed <= 20; seed++) {
+    const world = new SimulatedWorld(seed);
+    const machine = world.machine('node');
+    const { disk } = machine;
+    const files = await world.settle(openLog(machine));
+    const firstCheckpoint = await world.settle(disk.readFile('/binlog/checkpoint.json'));
+    await world.settle(writeHistory(files, history));
+    await world.settle(files.close());
+    const expected = await world.settle(filesOf(disk));
+    await world.settle(disk.replaceFile('/binlog/checkpoint.json', firstCheckpoint!));
+    await world.settle(openLog(machine));
+    machine.crash();
+    // An old checkpoint makes recovery look for later files.
+    const again = await world.settle(openLog(machine, { reaches: async () => false }));
+    await world.settle(writeHistory(again, history));
+    await world.settle(again.close());
+    assert.deepEqual(await world.settle(filesOf(disk)), expected, `seed ${seed}`);
+  }
+});
