@@ -204,14 +204,16 @@ const integerDivide = immutableBinary('div', {
   },
 });
 
-/** Returns true for an unsigned constant whose negation may not fit a BIGINT. A parameter's value is not known yet. */
+/** Returns true for a constant whose negation may not fit a BIGINT. A parameter's value is not known yet. */
 function exceedsBigint(expression: Expression, options: ResolveOptions): boolean {
   // A variable of a stored program overflows, like a column.
   if (expression.kind === 'parameter')
     return expression.type.unsigned && isPlaceholder(expression) && expression.isVariable !== true;
-  if (expression.kind !== 'call' || !expression.type.unsigned || !isRuntimeConstant(expression)) return false;
+  if (expression.kind === 'constant') return expression.value === INT64_MIN;
+  if (expression.kind !== 'call' || !isRuntimeConstant(expression)) return false;
   const value = options.evaluateNumber?.(expression);
-  return value === undefined ? expression.name === '~' : typeof value === 'bigint' && value > INT64_MAX;
+  if (value === undefined) return expression.name === '~';
+  return typeof value === 'bigint' && (value > INT64_MAX || value === INT64_MIN);
 }
 
 const negate = immutableUnary('unary -', {
