@@ -169,7 +169,14 @@ class Copy {
     await mysql.run('SET explicit_defaults_for_timestamp = OFF');
     let inserted = await mysql.ask(insert(''));
     // Shoal does not check the values of other columns again, and gives new columns their implicit default.
-    if (inserted.error !== undefined && !isAboutChange(inserted.error)) inserted = await mysql.ask(insert('IGNORE'));
+    const isAboutOthers = ({ error }: Answer): boolean => error !== undefined && !isAboutChange(error);
+    if (isAboutOthers(inserted)) {
+      const mode = (await sqlModeOf(mysql)).filter((one) => !/^(NO_ZERO_|TRADITIONAL)/.test(one));
+      await mysql.run('START TRANSACTION');
+      inserted = await mysql.ask(insert(`/*+ SET_VAR(sql_mode = '${[...mode, 'ALLOW_INVALID_DATES'].join()}') */`));
+      await mysql.run('ROLLBACK');
+      if (inserted.error === undefined || isAboutOthers(inserted)) inserted = await mysql.ask(insert('IGNORE'));
+    }
     await mysql.run('SET explicit_defaults_for_timestamp = ON');
     const { rows, columns } = await readTable(mysql, COPY);
     const warnings = [...new Set([...altered.warnings, ...inserted.warnings.filter(isAboutChange)])].sort();
@@ -188,8 +195,12 @@ class Copy {
   }
 }
 
+async function sqlModeOf(mysql: Server): Promise<readonly string[]> {
+  return (await mysql.run('SELECT @@sql_mode')).rows[0]?.[0]?.split(',') ?? [];
+}
+
 async function isStrict(mysql: Server): Promise<boolean> {
-  return (await mysql.run('SELECT @@sql_mode')).rows[0]?.[0]?.includes('STRICT_') === true;
+  return (await sqlModeOf(mysql)).some((mode) => mode.startsWith('STRICT_'));
 }
 
 /** `definition` is that of the table before the statement. */

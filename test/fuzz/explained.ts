@@ -161,6 +161,8 @@ function isReportedIn(answer: Answer, error: string): boolean {
 function isEitherError(found: Case): boolean {
   const { aspect, ours, theirs, lenient } = found;
   if (aspect !== 'error' || ours === 'no error' || theirs === 'no error') return false;
+  // MySQL reaches Shoal's error once its own is only a warning.
+  if (lenient?.theirs.error === ours) return true;
   const isTrue =
     found.subexpressions.some((one) => raises(one.theirs, ours)) ||
     ruleFor(ours, 'ours', found) >= 0 ||

@@ -324,6 +324,32 @@ const MESSAGES: readonly Example[] = [
   },
   { kind: 'invalid-bytes-warning', sql: "SELECT {ISNULL({CONVERT({CAST({'é'} AS BINARY)} USING ascii)})} * 0" },
   { kind: 'unreported-conversion', sql: 'SELECT {{1} = {t1.c1}} FROM r1 t1', table: ['c1 DATETIME', "'2020-01-02'"] },
+  {
+    kind: 'unreported-conversion',
+    sql: 'UPDATE r1 SET c2 = {{r1.c1} + INTERVAL 1 DAY} ORDER BY id',
+    table: ['c1 INT, c2 DATE', "0, '2020-01-02'", '20200102, NULL'],
+    conditions: { sqlMode: ['STRICT_ALL_TABLES'] },
+  },
+  {
+    kind: 'value-in-message',
+    sql: 'UPDATE r1 SET c2 = {SEC_TO_TIME({r1.c1})} ORDER BY id',
+    table: ['c1 DATETIME(3), c2 TIME', "'2020-04-29', NULL"],
+  },
+  {
+    kind: 'invalid-bytes-warning',
+    sql: "SELECT {JSON_SEARCH({NULL}, 'all', {t1.c1})} FROM r1 t1",
+    table: ['c1 BLOB', "REPEAT(X'FF', 40)"],
+  },
+  {
+    kind: 'bytes-beside-string',
+    sql: "SELECT {{SUBSTRING_INDEX({t1.c1}, ' ', 1)} REGEXP '^[a-c]'} FROM r1 t1",
+    table: ['c1 BLOB', "'Abc'", "X'61FF'"],
+  },
+  {
+    kind: 'first-of-two-errors',
+    sql: 'INSERT INTO r1 (id, c1, c2) VALUES (1, {1000}, {NULL}), (2, {1}, {JSON_QUOTE({TRUE})})',
+    table: ['c1 TINYINT, c2 TEXT'],
+  },
   { kind: 'unused-operand', sql: 'SELECT {LOG({t1.c1}, {NULL})} FROM r1 t1', table: ['c1 INT', '0'] },
   {
     kind: 'index-lookup-warning',
@@ -505,6 +531,11 @@ const ALTERATIONS: readonly Example[] = [
     table: ['c1 DECIMAL(30,10)', '18446744073709551498', '-0.0000000001', '-1'],
   },
   { kind: 'alter-as-insert', sql: 'ALTER TABLE r1 MODIFY c1 INT NULL', table: ['c1 JSON', "'1'", "'[1]'"] },
+  {
+    kind: 'alter-as-insert',
+    sql: "ALTER TABLE r1 MODIFY c2 ENUM('a','b') NULL",
+    table: ['c1 DATE, c2 TEXT', "'0000-00-00', 'a'", "NULL, 'q'"],
+  },
   { kind: 'alter-as-insert', sql: 'ALTER TABLE r1 MODIFY c1 YEAR NULL', table: ['c1 DATE', "'2020-01-02'"] },
   {
     kind: 'alter-virtual-column',

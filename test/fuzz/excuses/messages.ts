@@ -199,6 +199,10 @@ export const MESSAGE_RULES: readonly MessageRule[] = [
       const conversion = failedConversion(message);
       // This is the zero date, or the largest DOUBLE without its exponent.
       if (/ value: '(0000-00-00[ 0:.]*|-?1\.797693134862315\d)'$/.test(message)) return true;
+      const isZero = (one: Subexpression): boolean => isNumber(one) && valuesOf(one).some((own) => Number(own) === 0);
+      const readsZero = (one: Subexpression): boolean => convertsTo('date', one) && one.operands.some(isZero);
+      if (/^1292 Incorrect datetime value: '0(\.0+)?'$/.test(message) && found.subexpressions.some(readsZero))
+        return true;
       // MySQL prints a value only up to its first zero byte, and a DOUBLE beyond all decimals up to its exponent.
       const isCut = (value: string): boolean =>
         value.startsWith(`${conversion?.value}\0`) ||
@@ -241,7 +245,8 @@ export const MESSAGE_RULES: readonly MessageRule[] = [
       const bytes = Buffer.from(digits, 'hex');
       const areInvalid = charset === 'ascii' ? !isAscii(bytes) : charset?.startsWith('utf8') === true && !isUtf8(bytes);
       const values = subexpressions.filter(is('binary')).flatMap(valuesOf);
-      return side === 'ours' && areInvalid && values.includes(bytes.toString('latin1'));
+      // The message shows at most 32 bytes.
+      return side === 'ours' && areInvalid && values.some((value) => value.slice(0, 32) === bytes.toString('latin1'));
     },
   },
   {

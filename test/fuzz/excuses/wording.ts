@@ -46,7 +46,8 @@ export function failedConversion(message: string): FailedConversion | undefined 
 const GARBLED = /(\\x[\dA-F]{2}|[^ -~]|\?).*/s;
 
 /** MySQL cuts or garbles a value from its first character that is not printable ASCII, and prints numbers its own way. */
-export function comparableValue(value: string): string {
+export function comparableValue(printed: string): string {
+  const value = printed.replace(/^(-?\d+)\.0+$/, '$1');
   // The servers print a time beyond the range of TIME differently.
   if (Number(/^-?(\d+):\d\d:\d\d/.exec(value)?.[1]) > 838) return 'overlong time';
   if (Math.abs(Number(value)) >= 1e60) return 'overlong number';
