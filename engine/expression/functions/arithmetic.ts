@@ -94,9 +94,15 @@ function resolveArithmetic(name: ArithmeticOperator, args: readonly Expression[]
   return callOf(name, [castNumeric(left, meeting), castNumeric(right, meeting)], withNullable(type, nullable));
 }
 
+/** Only YEAR columns and choices among them are unsigned. A difference between computed years may be negative. */
+function isComputedYear(expression: Expression): boolean {
+  if (expression.kind !== 'call' || expression.type.name !== 'year') return false;
+  const isChoice = /^(if|ifnull|nullif|coalesce|case|greatest|least)$/.test(expression.name);
+  return !isChoice || expression.args.some(isComputedYear);
+}
+
 function operandType(expression: Expression) {
-  // Only YEAR columns are unsigned. A difference between years that functions return may be negative.
-  if (expression.kind === 'call' && expression.type.name === 'year') return { ...expression.type, unsigned: false };
+  if (isComputedYear(expression)) return { ...expression.type, unsigned: false };
   if (expression.kind !== 'constant' || expression.isHexLiteral !== true) return expression.type;
   return bigintType(expression.isBitLiteral !== true);
 }
