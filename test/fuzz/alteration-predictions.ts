@@ -240,8 +240,10 @@ export async function* predictAlteration(mysql: Server, sql: string, definition:
 
   const withoutChecks = definition.replace(/,\n {2}CONSTRAINT .*?(?=,?\n)/g, '');
   for (const change of changes.split(/, (?=(?:MODIFY|CHANGE|ADD|DROP|ALTER) )/)) {
-    const alone = await copy.alterEmpty(change, withoutChecks);
-    const answer = alone.error === undefined ? await copy.fill(change, alone) : alone;
-    if (answer.error !== undefined) yield { kind: 'alter-first-of-two-errors', sql: change, answer };
+    for (const table of new Set([withoutChecks, definition])) {
+      const alone = await copy.alterEmpty(change, table);
+      const answer = alone.error === undefined ? await copy.fill(change, alone) : alone;
+      if (answer.error !== undefined) yield { kind: 'alter-first-of-two-errors', sql: change, answer };
+    }
   }
 }
