@@ -223,10 +223,10 @@ function orderedJoin(whole: Join, request: OrderRequest): OrderedPlan | undefine
       ? (asAntiJoin(plan, asking) ?? {})
       : { join: plan, cost: rowByRowCost(plan, asking) };
   if (join === undefined || perRow === undefined) return undefined;
-  const cost = rows * perRow + estimateRows(plan) * JOIN_OUTPUT_COST;
+  const lookup = asking >= MIN_BATCHED_LOOKUP_ROWS ? uniqueLookup(join) : undefined;
+  const cost = rows * (lookup?.costPerRow ?? perRow) + estimateRows(plan) * JOIN_OUTPUT_COST;
   return addOperatorAbove(left, cost, (input, context) => {
-    const lookup = asking >= MIN_BATCHED_LOOKUP_ROWS && !context.optimizer.locksRows ? uniqueLookup(join) : undefined;
-    if (lookup === undefined) return buildNestedLoopJoin(join, input, context);
+    if (lookup === undefined || context.optimizer.locksRows) return buildNestedLoopJoin(join, input, context);
     return { ...buildIndexJoin(join, lookup, input, context), keepsOrder: true };
   });
 }

@@ -56,6 +56,12 @@ for (const [items, isCached] of [
       await checker.examines(items + 60, page('JOIN', 'i.score DESC', '40, 10'));
     });
 
+    test('a late page is still read in the order of an index', async () => {
+      const statement = page('JOIN', 'i.id DESC', `${items * 0.6}, 10`);
+      assert.doesNotMatch(await checker.plan(statement), /Sort/);
+      await checker.agrees(statement);
+    });
+
     test('rows that an OFFSET discards do not change the page', async () => {
       for (const limit of ['0, 10', '9, 1', '100, 20', '230, 200', '1030, 50', '5000, 1'])
         for (const order of ['i.at', 'i.id DESC']) {
