@@ -84,7 +84,7 @@ export function aggregateCollations(
   options: ResolveOptions,
   forComparison: boolean,
 ): CollationDerivation {
-  if (args.every(({ type }) => type.class === 'null')) {
+  if (args.every((arg) => coercibilityOf(arg) === 6)) {
     return args.length > 0 && !forComparison
       ? { collation: binaryCollation, coercibility: 6 }
       : { collation: options.collationConnection, coercibility: 4 };

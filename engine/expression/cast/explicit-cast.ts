@@ -140,7 +140,8 @@ function resultFitter(call: CallExpression): Converter {
         if (date === null || isRejectedZeroDate(context, date, call.args[0]!.type)) return null;
         const fitted = context.sqlMode.timeTruncateFractional ? date.truncateTo(type.scale) : date.roundTo(type.scale);
         if (fitted === undefined) reportDataError(context, sqlErrors.datetimeFunctionOverflow('datetime'));
-        return fitted ?? null;
+        // A date with a zero part cannot be advanced to the next second.
+        return fitted === undefined || (date.hasZeroPart && fitted.second !== date.second) ? null : fitted;
       };
     case 'time':
       return (context, value) => fitTimeFraction(context, value as number, type.scale);

@@ -270,10 +270,10 @@ export const operandCastFunctions: readonly FunctionDefinition[] = [
     traits: IMMUTABLE,
     resolve: ([date, text]) => dateStringWithFallback(date!, text!),
     compile: (call, [date, text]) => {
-      const print = valueFormatterOf(call.args[0]!.type);
+      const print = converter(call.args[0]!, call.type);
       return nodeFromRowFunction({ type: call.type, pure: true }, [date!, text!], (row, context) => {
         const value = date!.row(row, context);
-        return value === null || (value as DateTime).isZero ? text!.row(row, context) : print(value);
+        return value === null || (value as DateTime).isZero ? text!.row(row, context) : print(context, value);
       });
     },
   },

@@ -11,7 +11,7 @@ import type { Json, JsonTemporal } from '../../types/json.ts';
 import { type ParsedTime, parseTime, timeFromNumber, timeOfDay } from '../../types/time-value.ts';
 import { reportDataError, reportTruncated } from '../diagnostics.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
-import { reportInvalidJsonCast } from './json-cast.ts';
+import { jsonToInt, reportInvalidJsonCast } from './json-cast.ts';
 import { intOfDecimal, intOfReal } from './number-text.ts';
 import { valueFormatterOf } from './text-of.ts';
 
@@ -237,6 +237,8 @@ export function yearConverter(from: FieldType): Converter {
       return (context, value) => yearOf(context, intOfReal(value as number, false));
     case 'decimal':
       return (context, value) => yearOf(context, intOfDecimal(context, value as Decimal, false));
+    case 'json':
+      return (context, value) => yearOf(context, jsonToInt(context, value as Json, false));
     default: {
       const text = valueFormatterOf(from);
       return (context, value) => {

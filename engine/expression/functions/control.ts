@@ -9,6 +9,7 @@ import { Decimal } from '../../types/decimal.ts';
 import { type FieldType, paddedScaleOf } from '../../types/field-type.ts';
 import { fieldTypes } from '../../types/field-types.ts';
 import { castJsonToText, castNode, castTo, castToText, fractionalSecondsPrecision } from '../cast/implicit-cast.ts';
+import { castComparedText } from '../cast/lossless-cast.ts';
 import { castForDateComparison, dateStringWithFallback } from '../cast/operand-cast.ts';
 import { coercibilityOf } from '../collation-aggregation.ts';
 import { comparatorOf } from '../compare.ts';
@@ -210,7 +211,11 @@ function defineGreatestOrLeast(name: 'greatest' | 'least', sign: 1 | -1): Functi
       const { type: common, coercibility } = aggregateTypes(args, name, options);
       const type = withBitAsNumber(common);
       const date = type.class === 'string' || type.class === 'bytes' ? commonDateType(args) : undefined;
-      const converted = args.map((arg) => castToAggregated(arg, type));
+      const converted = args.map((arg) =>
+        arg.type.class === 'string' && type.class === 'string'
+          ? castComparedText(arg, type.collation, options)
+          : castToAggregated(arg, type),
+      );
       const call: Expression = { kind: 'call', name, args: converted, type, coercibility };
       if (date === undefined) return call;
       const dates = args.map((arg) => castNode(asComparedDate(arg, date, options), date));

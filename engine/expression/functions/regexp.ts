@@ -103,7 +103,7 @@ const MAX_VARBINARY = 65_535;
 
 /** Character strings cannot be mixed with VARBINARY, although they can with BINARY and BLOB. */
 function rejectBinaryTextMix(name: string, texts: readonly Expression[]): void {
-  const bytes = texts.find(({ type }) => type.name === 'varbinary' && type.length < MAX_VARBINARY);
+  const bytes = texts.find(({ type }) => type.name === 'varbinary' && type.length <= MAX_VARBINARY);
   const characters = texts.find((text) => text.type.class === 'string');
   if (bytes === undefined || characters === undefined) return;
   const [left, right] = texts.indexOf(bytes) < texts.indexOf(characters) ? [bytes, characters] : [characters, bytes];
