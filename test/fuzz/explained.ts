@@ -170,7 +170,14 @@ function isEitherError(found: Case): boolean {
   const isSameKind = numberOf(ours) === numberOf(theirs) && DATA_ERRORS.has(numberOf(ours)) && !/ at row /.test(ours);
   const isKnown =
     ruleFor(theirs, 'theirs', found) >= 0 || (lenient !== undefined && isReportedIn(lenient.ours, theirs));
-  const isCommon = found.subexpressions.some((one) => raises(one.ours, theirs));
+  // MySQL may refuse one argument before it evaluates the next, in which Shoal has met its error.
+  const isCommon = found.subexpressions.some(
+    (one) =>
+      raises(one.ours, theirs) ||
+      (DATA_ERRORS.has(numberOf(theirs)) &&
+        raises(one.theirs, theirs) &&
+        one.operands.some((operand) => raises(operand.theirs, ours))),
+  );
   // The explicit form of a subexpression is listed after it, under the same text.
   const isGoneInForm = found.subexpressions.some(
     (one) =>

@@ -19,13 +19,16 @@ function withValue(rows: readonly Row[], rowAt: number, columnAt: number, value:
   return rows.map((row, i) => (i === rowAt ? row.map((old, at) => (at === columnAt ? value : old)) : row));
 }
 
-function falsifiedResults(ours: Answer): readonly Falsification[] {
+function falsifiedResults(ours: Answer, theirs: Answer): readonly Falsification[] {
   const { rows, outcome, warnings } = ours;
   const last = rows.length - 1;
   return [
     ...(rows[last] ?? []).flatMap((_, column) => [
       { name: 'the value 424242', answer: { ...ours, rows: withValue(rows, last, column, '424242') } },
-      { name: 'NULL', answer: { ...ours, rows: withValue(rows, last, column, null) } },
+      // A NULL is no falsification where MySQL returns it.
+      ...(theirs.rows[last]?.[column] === null
+        ? []
+        : [{ name: 'NULL', answer: { ...ours, rows: withValue(rows, last, column, null) } }]),
     ]),
     { name: 'a lost row', answer: { ...ours, rows: rows.slice(0, -1) } },
     { name: 'an extra row', answer: { ...ours, rows: [...rows, rows[last] ?? ours.columns.map(() => '424242')] } },
@@ -44,7 +47,7 @@ export function falsifications(ours: Answer, theirs: Answer, isOrdered: boolean)
   const { error, ...withoutError } = ours;
   const all: readonly Falsification[] = [
     ...WRONG_ERRORS.map((wrong) => ({ name: 'a wrong error', answer: { ...ours, warnings: [], error: wrong } })),
-    ...(error === undefined ? falsifiedResults(ours) : [{ name: 'a missing error', answer: withoutError }]),
+    ...(error === undefined ? falsifiedResults(ours, theirs) : [{ name: 'a missing error', answer: withoutError }]),
   ];
   const aspectsAgainst = (answer: Answer, other: Answer): readonly Difference['aspect'][] =>
     differences(answer, other, isOrdered).map(({ aspect }) => aspect);

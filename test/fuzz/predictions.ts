@@ -17,7 +17,7 @@ import {
   withDescendants,
 } from './evidence.ts';
 import type { AnalyzedStatement, Circumstances, Forms } from './excuses/excuse.ts';
-import { is } from './excuses/subexpressions.ts';
+import { hex, is } from './excuses/subexpressions.ts';
 import { numberOf } from './excuses/wording.ts';
 import { EXCUSES, explanation } from './explained.ts';
 
@@ -47,8 +47,6 @@ function mismatches({ ours, theirs }: Subexpression): readonly Difference[] {
   if (ours.error !== undefined && numberOf(ours.error) === numberOf(theirs.error ?? '')) return [];
   return differences(ours, theirs, true).filter(({ aspect }) => aspect !== 'warnings');
 }
-
-const hex = (value: string): string => `X'${Buffer.from(value, 'latin1').toString('hex')}'`;
 
 /** Returns a template that turns MySQL's notation of each value into Shoal's. */
 function substitution(one: Subexpression, template: string): string | undefined {

@@ -95,6 +95,7 @@ function targetAfter(before: string): string | undefined {
 
 /** Returns the condition that the bytes are a string of the character set. */
 function isValidIn(charset: string, bytes: string): string {
+  if (charset === 'ascii') return `HEX(${bytes}) REGEXP '^([0-7].)*$'`;
   return `HEX(CONVERT(${bytes} USING ${charset})) = HEX(${bytes})`;
 }
 

@@ -84,7 +84,7 @@ const RESULTS: readonly Example[] = [
     sql: 'SELECT {COLLATION({t2.c1})} FROM (SELECT * FROM r1) t1 LEFT JOIN (SELECT * FROM r1) t2 ON TRUE',
     table: ['c1 DATETIME(3)', "'2020-01-02'"],
   },
-  { kind: 'extreme-inside-hash', sql: "SELECT {SHA2({LEAST({'a'}, {'B'})}, 256)}" },
+  { kind: 'collation-inside-hash', sql: "SELECT {SHA2({LEAST({'a'}, {'B'})}, 256)}" },
   { kind: 'result-read-as-other-type', sql: "SELECT {COLLATION({COALESCE({NULL}, {DATE'2021-12-31'})})}" },
   {
     kind: 'aggregate-of-constant-subquery',
@@ -253,6 +253,51 @@ const RESULTS: readonly Example[] = [
     sql: 'SELECT {{9.5} > ALL (SELECT {t2.c1} FROM r1 t2)} FROM r1 t1',
     table: ['c1 VARCHAR(5) NOT NULL', "'9'", "'10'"],
   },
+  { kind: 'collation-inside-hash', sql: "SELECT {SHA2({REGEXP_REPLACE({'Abc'}, '[a-c]+', 'X')}, 256)}" },
+  { kind: 'replace-inside-conversion', sql: "SELECT {{INSERT({'a'}, 1, 1, {'a😀'})} = {CONVERT({'a'} USING latin1)}}" },
+  {
+    kind: 'unused-operand',
+    sql: 'SELECT {t1.id} FROM r1 t1 WHERE {{t1.c1} MEMBER OF({5})}',
+    table: ['c1 INT', 'NULL'],
+  },
+  {
+    kind: 'copied-value',
+    sql: 'SELECT t2.id, {AVG({ASCII({t1.c1})})} FROM r1 t1 LEFT JOIN r1 t2 ON {TRUE} GROUP BY t2.id WITH ROLLUP',
+    table: ['c1 VARCHAR(5)', "'n'"],
+  },
+  {
+    kind: 'copied-value',
+    sql: 'SELECT {LAG({ELT(2, {1}, {t1.c1})}) OVER (ORDER BY t1.id)} FROM r1 t1',
+    table: ['c1 DOUBLE', '-1.7976931348623157e308', '1'],
+  },
+  {
+    kind: 'trailing-zeros',
+    sql: "SELECT {UNIX_TIMESTAMP({IF({NULL}, {DATE_ADD({NULL}, INTERVAL 1.5 SECOND)}, {'2020-02-29'})})}",
+  },
+  {
+    kind: 'json-beside-other-type',
+    sql: "SELECT {t1.id} FROM r1 t1 WHERE {{{1} << {-1}} IN ({{t1.c1} REGEXP '^[a-c]'}, {JSON_ARRAY_APPEND({NULL}, '$', {NULL})})}",
+    table: ['c1 VARCHAR(5)', "'n'"],
+  },
+  { kind: 'negated-temporal', sql: "SELECT {ABS({TIME'01:02:03'})}" },
+  {
+    kind: 'invalid-bytes-as-string',
+    sql: "SELECT {REGEXP_LIKE({CONVERT({t1.c1} USING ascii)}, 'B')} FROM r1 t1",
+    table: ['c1 VARBINARY(5)', "X'FF'"],
+  },
+  {
+    kind: 'repeated-hour',
+    sql: 'SELECT {NULLIF({t1.c1}, {t2.c1})} FROM r1 t1 JOIN r1 t2 ON {TRUE} ORDER BY t1.id, t2.id',
+    table: ['c1 TIMESTAMP NULL', "'2025-10-26 00:30:00+00:00'", "'2025-10-26 01:30:00+00:00'"],
+  },
+  {
+    kind: 'unreported-conversion',
+    sql: "SELECT {SEC_TO_TIME({RPAD({'a'}, 4, 'xy')})} FROM r1 t1",
+    table: ['c1 INT', '1'],
+  },
+  { kind: 'unconvertible-constant', sql: "SELECT {GREATEST({COALESCE({'é'}, {'z'})}, {CONVERT({'a'} USING ascii)})}" },
+  { kind: 'first-of-two-errors', sql: "SELECT {JSON_MERGE_PATCH({DATE'2020-01-02'}, {CAST({'x'} AS JSON)})}" },
+  { kind: 'year-column-conversion', sql: 'SELECT {SUBDATE({t1.c1}, 3)} FROM r1 t1', table: ['c1 YEAR', '1970'] },
   { kind: 'rounded-quotient', sql: 'SELECT {SEC_TO_TIME({{2} / {3}})}' },
   {
     kind: 'optimized-condition',

@@ -77,7 +77,9 @@ function convertsTo(target: string, one: Subexpression): boolean {
   if (target !== 'number')
     return isTemporal(one) || TEMPORAL_FUNCTIONS.test(shape) || (COMPARING.test(shape) && operands.some(isTemporal));
   if (COMPARING.test(shape)) return !operands.every(isText);
-  return isNumber(one) ? !STRING_FUNCTIONS.test(shape) : /^(IF\(|CASE WHEN)|INTERVAL \? /.test(shape);
+  return isNumber(one)
+    ? !STRING_FUNCTIONS.test(shape)
+    : /^(IF\(|CASE WHEN|SEC_TO_TIME\(|MAKE(TIME|DATE)\(|FORMAT\()|INTERVAL \? /.test(shape);
 }
 
 /** Returns true if the expression is a GROUP_CONCAT that has this value for some group. A message may cut its end. */

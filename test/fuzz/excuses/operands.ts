@@ -12,6 +12,7 @@ import {
   hasType,
   hasValue,
   hasZeroDate,
+  hex,
   is,
   isNumber,
   isTemporal,
@@ -37,7 +38,7 @@ function isCondition(one: Subexpression): boolean {
   return (
     is('integer')(one) &&
     /^(TRUE|FALSE|1 = 1)$|^(\?|\(\?, \?\)) ([<>=]|[A-Z])|^(NOT|EXISTS) /.test(one.shape) &&
-    !/ (DIV|MOD) /.test(one.shape)
+    !/ (DIV|MOD|<<|>>) /.test(one.shape)
   );
 }
 
@@ -164,14 +165,26 @@ export const OPERAND_EXCUSES: readonly Excuse[] = [
     asComparisons,
   ),
   rewriting(
-    'extreme-inside-hash',
-    ({ shape, operands }) => shape.startsWith('SHA2(') && operands.some((one) => /^(LEAST|GREATEST)\(/.test(one.shape)),
+    'collation-inside-hash',
+    ({ shape, operands }) => shape.startsWith('SHA2(') && operands.some((one) => one.operands.length > 0),
     (one) => wrapOperands(one, isText, (text) => `CONCAT(${text})`),
   ),
   rewriting(
     'replace-inside-conversion',
     ({ shape, sql }) => /^CONVERT\(|^CAST\(\? AS CHAR/.test(shape) && /(REPLACE|INSERT)\(/.test(sql),
     (one) => wrapOperands(one, is('string'), (text) => `CAST(CAST(${text} AS BINARY) AS CHAR CHARSET utf8mb4)`),
+  ),
+  rewriting(
+    'replace-inside-conversion',
+    (one) =>
+      /^(REPLACE|INSERT)\(/.test(one.shape) && one.isConstant && is('string')(one) && hasValue(/[\x80-\xff]/)(one),
+    (one) => `CONCAT(_utf8mb4 ${hex(valuesOf(one)[0]!)})`,
+  ),
+  rewriting(
+    'unused-operand',
+    ({ shape, theirs, operands: [, document] }) =>
+      shape === '? MEMBER OF(?)' && document?.isConstant === true && theirs.error?.startsWith('1064 ') !== true,
+    () => '{0} MEMBER OF(IF(RAND() < 2, {1}, NULL))',
   ),
   rewriting(
     'aggregate-of-constant-subquery',
@@ -208,7 +221,7 @@ export const OPERAND_EXCUSES: readonly Excuse[] = [
       // The collation is that of the searched string, even if that is a literal and the other operand is a column.
       const needle = one.shape.startsWith('INSTR') ? '{1}' : '{0}';
       const inLiterals = `(CONVERT(${needle} USING utf8mb4) COLLATE ${conditions.connectionCollation})`;
-      return [form, form.replaceAll(needle, inLiterals)];
+      return one.operands.some(is('binary')) ? [form] : [form, form.replaceAll(needle, inLiterals)];
     },
   ),
   rewriting(

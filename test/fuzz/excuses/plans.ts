@@ -8,6 +8,7 @@ import {
   hasType,
   hasValue,
   hasZeroDate,
+  is,
   isNumber,
   isTemporal,
   isText,
@@ -165,7 +166,10 @@ export const PLAN_EXCUSES: readonly Excuse[] = [
     kind: 'copied-value',
     forms: (one) => [
       withBaseTables(one.template),
-      ...(/^(GROUP_CONCAT\(|COUNT\(DISTINCT )/.test(one.shape) ? [wrapOperands(one, isText, widen)] : []),
+      ...(/^(AVG|SUM)\(/.test(one.shape)
+        ? [wrapOperands(one, is('integer'), (text) => `(${text} + 10000 - 10000)`)]
+        : []),
+      ...(/^(GROUP_CONCAT\(|COUNT\(DISTINCT )| OVER /.test(one.shape) ? [wrapOperands(one, isText, widen)] : []),
     ],
     statements: withoutCopies,
   },

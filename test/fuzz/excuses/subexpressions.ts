@@ -40,6 +40,9 @@ export function valuesOf({ theirs }: Subexpression): readonly string[] {
   return [...new Set(theirs.rows.flatMap(([value]) => value ?? []))];
 }
 
+/** Returns a literal with the bytes of a value. */
+export const hex = (value: string): string => `X'${Buffer.from(value, 'latin1').toString('hex')}'`;
+
 export function hasValue(pattern: RegExp): Test {
   return (one) => one !== undefined && valuesOf(one).some((value) => pattern.test(value));
 }

@@ -106,6 +106,8 @@ function instantForms(one: Subexpression): readonly string[] {
     return [`IF(${onInstants} = 0, ${template}, FROM_UNIXTIME(${onInstants}))`];
   if (/^(GREATEST|LEAST)\(\?, \?\)$/.test(shape) && operands.every(isTimestamp))
     return [`CASE ${onInstants} WHEN ${asInstant('{0}')} THEN {0} WHEN ${asInstant('{1}')} THEN {1} END`];
+  if (shape === 'NULLIF(?, ?)' && operands.every(isTimestamp))
+    return [`IF(${asInstant('{0}')} = ${asInstant('{1}')}, NULL, {0})`];
   if (shape === 'UNIX_TIMESTAMP(?)' && first !== undefined && choicesOf(first).some(isTimestamp)) {
     const choice = wrapOperands(first, (operand) => choicesOf(first).includes(operand), asInstant);
     return [choice.replace(/\{(\d+)\}/g, (_, at: string) => first.operands[Number(at)]!.sql)];
@@ -172,6 +174,7 @@ export const TEMPORAL_EXCUSES: readonly Excuse[] = [
         ? [(text: string) => `(${text} + 0)`]
         : [
             (text: string) => `CONCAT(LPAD(${text}, 4, '0'), '-01-01')`,
+            (text: string) => `CONCAT(LPAD(${text}, 4, '0'), '-01-01 00:00:00')`,
             (text: string) => `IF(${text} IS NULL, NULL, TIME'00:00:00')`,
           ]
       ).map((wrap) => wrapOperands(one, is('year'), wrap)),

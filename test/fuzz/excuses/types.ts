@@ -2,8 +2,8 @@
 
 import type { Subexpression } from '../evidence.ts';
 import type { Excuse } from './excuse.ts';
-import { choicesOf, hasNull, hasType, hasValue, is, isTemporal, isText } from './subexpressions.ts';
-import { partsOfColumn } from './values.ts';
+import { choicesOf, hasNull, hasType, hasValue, is, isTemporal } from './subexpressions.ts';
+import { partsOfColumn, readsComputedTime } from './values.ts';
 
 /** `change` matches Shoal's type family and MySQL's, joined by ` to `. */
 function typeExcuse(kind: string, change: RegExp, fits: (parts: readonly Subexpression[]) => boolean): Excuse {
@@ -39,15 +39,16 @@ export const TYPE_EXCUSES: readonly Excuse[] = [
   typeExcuse(
     'negated-temporal',
     /^(integer|decimal) to floating-point$/,
-    (parts) => parts.some(({ shape }) => shape === '-?') && parts.some(isTemporal),
+    (parts) => parts.some(({ shape }) => /^(-\?|ABS\(\?\))$/.test(shape)) && parts.some(isTemporal),
   ),
   typeExcuse('type-of-number', /^(integer|decimal|floating-point) to (integer|decimal|floating-point)$/, (parts) =>
-    parts.some(({ shape, isConstant, operands: [operand] }) => {
-      if (operand === undefined) return false;
-      // The number of fraction digits in a computed string is unknown.
-      if (/^(UNIX_TIMESTAMP|TIMESTAMP|TIME|TIMEDIFF|CONVERT_TZ)\(/.test(shape))
-        return is('null')(operand) || (isText(operand) && operand.operands.length > 0);
-      return isConstant && shape === '-?' && (hasValue(/^-/)(operand) || hasNull(operand));
+    parts.some((one) => {
+      const {
+        shape,
+        isConstant,
+        operands: [operand],
+      } = one;
+      return readsComputedTime(one) || (isConstant && shape === '-?' && (hasValue(/^-/)(operand) || hasNull(operand!)));
     }),
   ),
 ];

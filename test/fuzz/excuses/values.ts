@@ -33,6 +33,14 @@ function converts(parts: readonly Subexpression[], { sql }: Case): boolean {
   return parts.some(isConversion) || / UNION |^(INSERT|REPLACE|UPDATE) /.test(sql);
 }
 
+/** The number of fraction digits in a computed string is unknown before it is evaluated. */
+export function readsComputedTime({ shape, operands: [operand] }: Subexpression): boolean {
+  return (
+    /^(UNIX_TIMESTAMP|TIMESTAMP|TIME|TIMEDIFF|CONVERT_TZ)\(/.test(shape) &&
+    (is('null')(operand) || (isText(operand) && operand!.operands.length > 0))
+  );
+}
+
 const NUMBER = /\d+(\.\d+)?(e[+-]?\d+)?/g;
 const sixDigits = (number: string): string => Math.abs(Number(number)).toPrecision(6);
 
@@ -67,8 +75,9 @@ const NOTATIONS: readonly Notation[] = [
   {
     kind: 'trailing-zeros',
     normalizer: (parts, found) =>
-      parts.some((one) => is('fraction')(one) || (is('json')(one) && hasValue(/\.\d+0\b/)(one))) &&
-      converts(parts, found)
+      parts.some(readsComputedTime) ||
+      (parts.some((one) => is('fraction')(one) || (is('json')(one) && hasValue(/\.\d+0\b/)(one))) &&
+        converts(parts, found))
         ? (value) =>
             value.replace(/(?<!:\d\d)(?:(\.\d*[1-9])0+|\.0+)\b/g, '$1').replace(/(?<![\d:])-(?=0(?![\d.:]))/g, '')
         : undefined,
