@@ -129,7 +129,8 @@ function dominantOf(
 function illegalCollationMixError(args: readonly Expression[], operation: string, options: ResolveOptions): SqlError {
   const parts = args.map((arg): readonly [string, string] => {
     const { collation, coercibility } = derivationOf(arg, options);
-    return [arg.type.class === 'null' ? 'binary' : collation.name, COERCIBILITY_NAMES[coercibility]];
+    const name = coercibility === 5 ? 'latin1_swedish_ci' : collation.name;
+    return [arg.type.class === 'null' ? 'binary' : name, COERCIBILITY_NAMES[coercibility]];
   });
   if (parts.length === 2) return sqlErrors.cantAggregate2Collations(parts[0]!, parts[1]!, operation);
   if (parts.length === 3) return sqlErrors.cantAggregate3Collations(parts[0]!, parts[1]!, parts[2]!, operation);

@@ -139,6 +139,9 @@ function toInt(source: Expression, unsigned: boolean): Converter {
     case 'real':
       return realToInt(source, unsigned);
     case 'decimal':
+      // MySQL drops the fraction of a Unix timestamp, except in a cast to UNSIGNED.
+      if (!unsigned && source.kind === 'call' && source.name === 'unix_timestamp')
+        return (_context, value) => (value as Decimal).truncate(0).toNumber();
       return (context, value) => intOfDecimal(context, value as Decimal, unsigned);
     case 'datetime':
       return from.name === 'date'

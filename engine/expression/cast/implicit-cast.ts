@@ -5,6 +5,7 @@
 
 import type { Collation } from '../../charset/collation.ts';
 import { binaryStringOf } from '../../encoding/text-bytes.ts';
+import { LENIENT_DATES, parseDateTime } from '../../types/date-time-parse.ts';
 import type { FieldType, TypeClass } from '../../types/field-type.ts';
 import { jsonCollation } from '../collation-aggregation.ts';
 import type { ArgumentKind } from '../definition.ts';
@@ -187,6 +188,9 @@ export function fractionalSecondsPrecision(expression: Expression): number {
   const text = value instanceof Uint8Array ? binaryStringOf(value) : value;
   if (typeof text === 'string') {
     if (!/^\s*-?\d/.test(text)) return 6;
+    // The periods in 2020.02.03 start no fraction.
+    const date = /^\s*\d{4}\./.test(text) ? parseDateTime(text, LENIENT_DATES) : undefined;
+    if (date?.value.hasZeroPart === false) return date.fsp;
     return Math.min(/\.(\d+)/.exec(text)?.[1]?.length ?? 0, 6);
   }
   if (expression.kind === 'call' && type.class === 'string' && expression.args.every(isConstant)) {

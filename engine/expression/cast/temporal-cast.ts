@@ -17,21 +17,17 @@ import { valueFormatterOf } from './text-of.ts';
 
 type Converter = (context: EvaluationContext, value: NonNullDatum) => Datum;
 
-/** Returns the rules for parsing dates from strings and numbers under the session's sql_mode. */
-function dateRules(context: EvaluationContext): DateRules {
-  return {
-    zeroDate: !context.sqlMode.noZeroDate,
-    zeroInDate: !context.sqlMode.noZeroInDate,
-    invalidDates: context.sqlMode.allowInvalidDates,
-    cutsFraction: context.sqlMode.timeTruncateFractional,
-  };
-}
-
 /**
- * The rules for strings that are only inspected: zero parts are allowed, but the zero date is not under NO_ZERO_DATE.
+ * Returns the rules for parsing dates from strings and numbers under the session's sql_mode. A zero month or day is
+ * left to the functions that cannot accept one.
  */
-function rulesAllowingZeroInDate(context: EvaluationContext): DateRules {
-  return { ...dateRules(context), zeroInDate: true };
+function dateRules({ sqlMode }: EvaluationContext): DateRules {
+  return {
+    zeroDate: !sqlMode.noZeroDate,
+    zeroInDate: true,
+    invalidDates: sqlMode.allowInvalidDates,
+    cutsFraction: sqlMode.timeTruncateFractional,
+  };
 }
 
 function reportIncorrectValue(context: EvaluationContext, text: string): null {
@@ -145,7 +141,7 @@ function decimalToDateTime(context: EvaluationContext, value: Decimal): DateTime
 export function textToDateTime(
   context: EvaluationContext,
   text: string,
-  rules: DateRules = rulesAllowingZeroInDate(context),
+  rules: DateRules = dateRules(context),
 ): DateTime | null {
   const parsed = parseDateTime(text, rules);
   if (parsed === undefined) return reportIncorrectValue(context, text);
@@ -169,7 +165,7 @@ export function timeConverter(from: FieldType): Converter {
       return (_context, value) => (value as DateTime).micros;
     case 'int':
       if (isYearColumn(from)) return () => 0;
-      return (context, value) => numberToTime(context, Number(value), 0, String(value));
+      return (context, value) => numberToTime(context, Number(value), String(value));
     case 'real':
       return (context, value) => decimalToTime(context, Decimal.fromDouble(value as number));
     case 'decimal':
@@ -194,7 +190,8 @@ export function timeConverter(from: FieldType): Converter {
 
 function decimalToTime(context: EvaluationContext, value: Decimal): number | null {
   const { whole, micros } = splitSecondsFraction(context, value);
-  return numberToTime(context, whole, micros, value.toString());
+  const time = numberToTime(context, whole, value.toString());
+  return time === null ? null : time + value.sign * micros;
 }
 
 function reportTruncatedValue(context: EvaluationContext, text: string): null {
@@ -202,10 +199,9 @@ function reportTruncatedValue(context: EvaluationContext, text: string): null {
   return null;
 }
 
-function numberToTime(context: EvaluationContext, number: number, micros: number, text: string): number | null {
+function numberToTime(context: EvaluationContext, number: number, text: string): number | null {
   const parsed = timeFromNumber(number);
-  if (parsed === undefined || parsed.outOfRange) return reportTruncatedValue(context, text);
-  return number < 0 ? parsed.value - micros : parsed.value + micros;
+  return parsed === undefined || parsed.outOfRange ? reportTruncatedValue(context, text) : parsed.value;
 }
 
 /** Parses a time. That of a date and time with an offset is converted to the session time zone. */
@@ -243,7 +239,7 @@ export function yearConverter(from: FieldType): Converter {
       const text = valueFormatterOf(from);
       return (context, value) => {
         const digits = text(value);
-        const [, number, rest = ''] = /^\s*([+-]?\d{1,15})(.*)$/s.exec(digits) ?? [];
+        const [, number, rest = ''] = /^\s*(\+?\d{1,15})(.*)$/s.exec(digits) ?? [];
         if (number === undefined) {
           reportDataError(context, sqlErrors.wrongValue('YEAR', digits));
           return null;

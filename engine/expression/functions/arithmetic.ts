@@ -184,7 +184,10 @@ const integerDivide = immutableBinary('div', {
   resolve: ([left, right]) => {
     const bothInts = numericClassOf(left) === 'int' && numericClassOf(right) === 'int';
     const to: NumericClass = bothInts ? 'int' : 'decimal';
-    const type = bigintType(operandType(left).unsigned || operandType(right).unsigned, quotientLength(left.type));
+    const type = bigintType(
+      operandType(left).unsigned || operandType(right).unsigned,
+      quotientLength(operandType(left)),
+    );
     return callOf('div', [castNumeric(left, to), castNumeric(right, to)], type);
   },
   bind: (call) => {

@@ -3,7 +3,6 @@
  * GREATEST, LEAST and INTERVAL.
  */
 
-import { compareStrings } from '../../../base/index.ts';
 import type { Datum } from '../../types/datum.ts';
 import { Decimal } from '../../types/decimal.ts';
 import { type FieldType, paddedScaleOf } from '../../types/field-type.ts';
@@ -196,18 +195,16 @@ function asComparedDate(arg: Expression, date: FieldType, options: ResolveOption
   return castForDateComparison(isNumeric(arg.type.class) ? castToText(arg, options.collationConnection) : arg, date);
 }
 
-/** GREATEST and LEAST compare JSON values by their text, so 9 is greater than 10. */
-function compareTexts(left: Datum, right: Datum): number {
-  return compareStrings(String(left), String(right));
-}
-
 function defineGreatestOrLeast(name: 'greatest' | 'least', sign: 1 | -1): FunctionDefinition {
   return {
     name,
     minArgs: 2,
     maxArgs: Number.POSITIVE_INFINITY,
     traits: IMMUTABLE,
-    resolve: (args, options) => {
+    resolve: (given, options) => {
+      // JSON values are compared and returned as text, so 9 is greater than 10.
+      const isJson = given.every(({ type }) => type.class === 'json' || type.class === 'null');
+      const args = given.map((arg) => (isJson && arg.type.class === 'json' ? castJsonToText(arg) : arg));
       const { type: common, coercibility } = aggregateTypes(args, name, options);
       const type = withBitAsNumber(common);
       const date = type.class === 'string' || type.class === 'bytes' ? commonDateType(args) : undefined;
@@ -222,7 +219,7 @@ function defineGreatestOrLeast(name: 'greatest' | 'least', sign: 1 | -1): Functi
       return dateStringWithFallback(callOf(name, dates, withNullable(date, true)), call);
     },
     compile: (call, args) => {
-      const compare = call.type.class === 'json' ? compareTexts : comparatorOf(call.type);
+      const compare = comparatorOf(call.type);
       return vectorizeVariadic({ type: call.type, pure: true, quiet: true }, args, 'propagate', (_context, values) => {
         let best: Datum = values[0]!;
         for (let i = 1; i < values.length; i++) {

@@ -17,6 +17,7 @@ import {
 } from '../cast/implicit-cast.ts';
 import { dateTextOfJson } from '../cast/operand-cast.ts';
 import { datetimeConverter, isYearColumn, textToDateTime, textToTime } from '../cast/temporal-cast.ts';
+import { valueFormatterOf } from '../cast/text-of.ts';
 import { vectorizeBinary } from '../compiled-node.ts';
 import { type FunctionDefinition, immutableBinary, type ResolveOptions } from '../definition.ts';
 import { reportDataError, reportTruncated } from '../diagnostics.ts';
@@ -77,8 +78,9 @@ function dateAddResultType(value: Expression, amount: Expression, unit: string, 
   return stringType(29, options.collationConnection);
 }
 
-/** Converts an operand of DATE_ADD that has no temporal type to a string of `type`. A number stays as it is. */
+/** Converts an operand of DATE_ADD that has no temporal type to a string of `type`. Numbers and bytes stay as they are. */
 function castDateOperand(value: Expression, type: FieldType): Expression {
+  if (value.type.class === 'bytes') return value;
   // The number 128 is January 28, 2000, and its text is another date.
   if (isNumeric(value.type.class) && !isYearColumn(value.type)) return value;
   if (value.type.class === 'json') return dateTextOfJson(value, type);
@@ -144,13 +146,16 @@ function dateAddEvaluator(
       };
     default: {
       const { type } = call.args[0]!;
-      const parse = isNumeric(type.class)
-        ? datetimeConverter(type, datetimeType(6))
-        : (context: EvaluationContext, text: NonNullDatum) => textToDateTime(context, text as string);
-      return (context, value, amount) => {
+      const print = valueFormatterOf(type);
+      const ofNumber = isNumeric(type.class) ? datetimeConverter(type, datetimeType(6)) : undefined;
+      return (context, operand, amount) => {
         const interval = intervalOf(amount);
-        if (interval === undefined || value === null) return null;
-        const parsed = parse(context, value) as DateTime | null;
+        if (interval === undefined || operand === null) return null;
+        const value = ofNumber ? operand : print(operand);
+        const parsed = ofNumber
+          ? (ofNumber(context, value) as DateTime | null)
+          : textToDateTime(context, value as string);
+        if (parsed?.hasZeroPart) reportDataError(context, sqlErrors.incorrectTemporal('datetime', print(operand)));
         const sum = parsed && add(context, parsed, interval);
         if (sum === null) return null;
         return isDateUnit(unit) && isDateOnly(context, value) ? sum.toDateString() : dateTimeText(sum);
@@ -229,9 +234,11 @@ const timestampAdd: FunctionDefinition = {
 function temporalOf(context: EvaluationContext, value: Datum): DateTime | number | null {
   if (value instanceof Decimal) return temporalOfNumber(context, value);
   if (typeof value !== 'string') return value as DateTime | number;
-  if (/^\s*\d{2,4}[-/.]\d{1,2}[-/.]\d{1,2}/.test(value)) return textToDateTime(context, value);
-  return textToTime(context, value);
+  return (STARTS_WITH_DATE.test(value) ? textToDateTime : textToTime)(context, value);
 }
+
+/** Matches a date with separators, or one that only the time after it tells from a time, as in 20200101100000. */
+const STARTS_WITH_DATE = /^\s*(\d{2,4}[-/.]\d{1,2}[-/.]\d|\d{12}|\d{6,8}T\d|\d+:\d+:\d+ +\d)/;
 
 function temporalArgument(arg: Expression, options: ResolveOptions): Expression {
   const { class: typeClass } = arg.type;

@@ -6,11 +6,12 @@
 import { instantOf } from '../../encoding/time-zone-shift.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import { DateTime, MICROS_PER_SECOND } from '../../types/date-time.ts';
+import { lenientDatesIn, parseDateTime } from '../../types/date-time-parse.ts';
 import { Decimal } from '../../types/decimal.ts';
 import type { FieldType } from '../../types/field-type.ts';
 import { clampTime, MAX_TIME_MICROS, timeText } from '../../types/time-value.ts';
 import { fixedTimeZone, isObsoleteZoneName, type TimeZone } from '../../types/time-zone.ts';
-import { isRejectedZeroDate } from '../cast/explicit-cast.ts';
+import { enforceNoZeroInDate, isRejectedZeroDate } from '../cast/explicit-cast.ts';
 import { castTo, fractionalSecondsPrecision, numericSecondsPrecision } from '../cast/implicit-cast.ts';
 import { localDateTime } from '../cast/temporal-cast.ts';
 import { constantNode, nodeFromRowFunction, vectorizeBinary, vectorizeUnary } from '../compiled-node.ts';
@@ -152,7 +153,7 @@ const fromUnixTime: FunctionDefinition = {
 };
 
 function fromUnixSeconds(context: EvaluationContext, seconds: Decimal, fsp: number): DateTime | null {
-  const rounded = seconds.round(6);
+  const rounded = context.sqlMode.timeTruncateFractional ? seconds.truncate(6) : seconds.round(6);
   const whole = rounded.truncate(0);
   if (rounded.sign < 0 || whole.toNumber() > MAX_UNIX_SECONDS) return null;
   const local = localDateTime(context, whole.toNumber() * MICROS_PER_SECOND);
@@ -172,7 +173,9 @@ const unixTimestamp: FunctionDefinition = {
     if (value === undefined) {
       return callOf('unix_timestamp', [], withNullable(widestIntegerType(), false));
     }
-    const fsp = fractionalSecondsPrecision(value);
+    const text = value.kind === 'constant' ? value.value : undefined;
+    const isInvalid = typeof text === 'string' && parseDateTime(text, lenientDatesIn(options.sqlMode)) === undefined;
+    const fsp = isInvalid ? 6 : fractionalSecondsPrecision(value);
     const type = fsp === 0 ? widestIntegerType() : decimalType(11 + fsp, fsp);
     const args = [castTo(value, 'datetime', options.collationConnection), value];
     return callOf('unix_timestamp', args, withNullable(type, value.type.nullable));
@@ -270,7 +273,7 @@ const timestamp = scalar({
   result: ({ originals }) => datetimeType(Math.max(...originals.map(fractionalSecondsPrecision))),
   bind: (call) => (context: EvaluationContext, value: DateTime, micros?: number) => {
     if (isRejectedZeroDate(context, value, call.args[0]!.type)) return null;
-    return micros === undefined ? value : plusTime(context, value, micros);
+    return micros === undefined ? enforceNoZeroInDate(context, value) : plusTime(context, value, micros);
   },
 });
 

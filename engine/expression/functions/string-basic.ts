@@ -545,7 +545,7 @@ export const stringBasicFunctions: readonly FunctionDefinition[] = [
     args: ['text', 'int'],
     result: textResult(({ originals: [text, count] }) =>
       constantOr(count, -1) < 0 || count?.type.class === 'null'
-        ? Math.max(1, lengthOf(text)) * 65_535
+        ? Math.max(1, lengthOf(text)) * 65_536
         : lengthOf(text) * constantOr(count, 0),
     ),
     evaluate: (context, text, count) => repeatText(context, 'repeat', text, clampCount(count)),

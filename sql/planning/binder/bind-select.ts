@@ -238,6 +238,10 @@ function ordinalOf(expression: ast.Expression): number | undefined {
   return expression.kind === 'integer' ? Number(expression.value) : undefined;
 }
 
+function unknownOrdinal(ordinal: ast.Expression, clause: string): Error {
+  return sqlErrors.badField(ordinal.kind === 'integer' ? String(ordinal.value) : '', clause);
+}
+
 function bindGroupBy(
   context: BindContext,
   node: ast.Select,
@@ -258,7 +262,7 @@ function bindGroupBy(
       ordinal === undefined
         ? (resolveAmbiguousColumn(options.block, expression) ?? binder.bind(expression))
         : items[ordinal - 1]?.expression;
-    if (bound === undefined) throw sqlErrors.badField(String(ordinal), clause);
+    if (bound === undefined) throw unknownOrdinal(expression, clause);
     if (readsAnyColumn(bound, later)) throw sqlErrors.wrongGroupField(groupByItemName(expression, items));
     if (expression.kind === 'column' && expression.table === undefined) {
       options.block.aliases.warnIfAmbiguous(bound, expression.name.name, clause, context.warnings);
@@ -318,7 +322,7 @@ function bindOrderBy(
     const ordinal = ordinalOf(node.expression);
     if (ordinal !== undefined) {
       const item = items[ordinal - 1];
-      if (item === undefined) throw sqlErrors.badField(String(ordinal), 'order clause');
+      if (item === undefined) throw unknownOrdinal(node.expression, 'order clause');
       return { item: { expression: item.expression, descending: node.descending }, position: ordinal - 1 };
     }
     const isName = node.expression.kind === 'column';
