@@ -123,10 +123,6 @@ export const CONVERSION_EXCUSES: readonly Excuse[] = [
         wrapOperands(one, is('binary'), (text) => `CONVERT(${text} USING ${charset})`),
         wrapOperands(one, is('string'), (text) => `CAST(${text} AS BINARY)`),
         wrapOperands(one, is('binary'), (text) => `CAST(${text} AS BINARY)`),
-        // Regular expressions accept a BLOB, but no VARBINARY.
-        ...(one.theirs.error?.startsWith('3995 ') === true
-          ? [wrapOperands(one, is('binary'), (text) => `IF(TRUE, ${text}, REPEAT(${text}, 70000))`)]
-          : []),
       ];
     },
   ),

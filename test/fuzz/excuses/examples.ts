@@ -103,6 +103,15 @@ const RESULTS: readonly Example[] = [
     sql: "SELECT {POSITION({'é'} IN {'zebra'})}",
     conditions: { connectionCollation: 'utf8mb4_unicode_ci' },
   },
+  { kind: 'strcmp-of-number', sql: "SELECT {STRCMP({'[1]'}, {0})}" },
+  {
+    kind: 'order-of-sum',
+    sql: 'SELECT {SUM(DISTINCT {t1.c1})} FROM r1 t1',
+    table: ['c1 DOUBLE', '1e300', '-1e300', '3.5'],
+  },
+  { kind: 'year-zero-in-sum', sql: "SELECT {SUBDATE({DATE'0001-01-01'}, {1})}" },
+  { kind: 'zero-in-date', sql: "SELECT {DATE_FORMAT({1000}, '%W')}" },
+  { kind: 'member-as-json', sql: "SELECT {{t1.c1}->'$.b'} FROM r1 t1", table: ["c1 ENUM('1')", "'1'"] },
   { kind: 'insert-after-last-character', sql: "SELECT {INSERT({'Zoë'}, 4, 0, {'a'})}" },
   { kind: 'condition-before-member-of', sql: 'SELECT {{1} MEMBER OF({{1} = {1}})}' },
   {
@@ -370,12 +379,6 @@ const MESSAGES: readonly Example[] = [
   { kind: 'invalid-bytes-warning', sql: "SELECT {ISNULL({CONVERT({CAST({'é'} AS BINARY)} USING ascii)})} * 0" },
   { kind: 'unreported-conversion', sql: 'SELECT {{1} = {t1.c1}} FROM r1 t1', table: ['c1 DATETIME', "'2020-01-02'"] },
   {
-    kind: 'unreported-conversion',
-    sql: 'UPDATE r1 SET c2 = {{r1.c1} + INTERVAL 1 DAY} ORDER BY id',
-    table: ['c1 INT, c2 DATE', "0, '2020-01-02'", '20200102, NULL'],
-    conditions: { sqlMode: ['STRICT_ALL_TABLES'] },
-  },
-  {
     kind: 'value-in-message',
     sql: 'UPDATE r1 SET c2 = {SEC_TO_TIME({r1.c1})} ORDER BY id',
     table: ['c1 DATETIME(3), c2 TIME', "'2020-04-29', NULL"],
@@ -384,11 +387,6 @@ const MESSAGES: readonly Example[] = [
     kind: 'invalid-bytes-warning',
     sql: "SELECT {JSON_SEARCH({NULL}, 'all', {t1.c1})} FROM r1 t1",
     table: ['c1 BLOB', "REPEAT(X'FF', 40)"],
-  },
-  {
-    kind: 'bytes-beside-string',
-    sql: "SELECT {{SUBSTRING_INDEX({t1.c1}, ' ', 1)} REGEXP '^[a-c]'} FROM r1 t1",
-    table: ['c1 BLOB', "'Abc'", "X'61FF'"],
   },
   {
     kind: 'first-of-two-errors',

@@ -63,7 +63,10 @@ function hasComparableValue(one: Subexpression, value: string): boolean {
   const wanted = comparableValue(value);
   // A constant such as COLLATION(column) has its value also if the table is empty.
   const answers = [one, ...(one.singleRows ?? [])].map(({ theirs }) => ({ ...one, theirs }));
-  return answers.flatMap(valuesOf).some((own) => comparableValue(decoded(own)) === wanted);
+  return answers
+    .flatMap(valuesOf)
+    .map((own) => (is('json')(one) ? own.replace(/^"(.*)"$/, '$1') : own))
+    .some((own) => comparableValue(decoded(own)) === wanted || comparableValue(`"${decoded(own)}"`) === wanted);
 }
 
 const STRING_FUNCTIONS =
@@ -79,7 +82,9 @@ function convertsTo(target: string, one: Subexpression): boolean {
   if (COMPARING.test(shape)) return !operands.every(isText);
   return isNumber(one)
     ? !STRING_FUNCTIONS.test(shape)
-    : /^(IF\(|CASE WHEN|SEC_TO_TIME\(|MAKE(TIME|DATE)\(|FORMAT\()|INTERVAL \? /.test(shape);
+    : /^(IF\(|CASE WHEN|SEC_TO_TIME\(|(MAKE|ADD|SUB)DATE\(|MAKETIME\(|TIMESTAMPADD\(|FORMAT\()|INTERVAL \? /.test(
+        shape,
+      );
 }
 
 /** Returns true if the expression is a GROUP_CONCAT that has this value for some group. A message may cut its end. */

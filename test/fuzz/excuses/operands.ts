@@ -72,8 +72,10 @@ function dependsOnReader(one: Subexpression): boolean {
   if (isNumber(one))
     return /^CAST\(\? AS (DOUBLE|FLOAT)/.test(one.shape) || new Set(choicesOf(one).map(({ type }) => type)).size > 1;
   return (
-    /^(DAYNAME|ADDTIME|SUBTIME|DATE_ADD|DATE_SUB|CONVERT_TZ)\(|^\(SELECT /.test(one.shape) ||
-    choicesOf(one).some((choice) => !isText(choice) || isMember(choice)) ||
+    /^(DAYNAME|(ADD|SUB)(TIME|DATE)|DATE_ADD|DATE_SUB|TIMESTAMPADD|CONVERT_TZ)\(|^\(SELECT |^\? [+-] INTERVAL /.test(
+      one.shape,
+    ) ||
+    choicesOf(one).some((choice) => !isText(choice) || isMember(choice) || dependsOnReader(choice)) ||
     (/^M(IN|AX)\(/.test(one.shape) && one.operands.some(isMember))
   );
 }
@@ -182,9 +184,15 @@ export const OPERAND_EXCUSES: readonly Excuse[] = [
   ),
   rewriting(
     'unused-operand',
-    ({ shape, theirs, operands: [, document] }) =>
-      shape === '? MEMBER OF(?)' && document?.isConstant === true && theirs.error?.startsWith('1064 ') !== true,
-    () => '{0} MEMBER OF(IF(RAND() < 2, {1}, NULL))',
+    ({ shape, theirs }) =>
+      /^\? MEMBER OF\(|^JSON_(CONTAINS|OVERLAPS)\(/.test(shape) && theirs.error?.startsWith('1064 ') !== true,
+    // In a condition, MySQL converts a constant document before it reads any row.
+    (one) =>
+      wrapOperands(
+        one,
+        (operand) => operand.isConstant && (one.shape.startsWith('JSON_') || operand === one.operands[1]),
+        (text) => `IF(RAND() < 2, ${text}, NULL)`,
+      ),
   ),
   rewriting(
     'aggregate-of-constant-subquery',
@@ -225,6 +233,16 @@ export const OPERAND_EXCUSES: readonly Excuse[] = [
     },
   ),
   rewriting(
+    'strcmp-of-number',
+    ({ shape, operands }) => shape.startsWith('STRCMP(') && !operands.every(isText),
+    (one) =>
+      wrapOperands(
+        one,
+        (operand) => !isText(operand),
+        (text) => `CONCAT(${text})`,
+      ),
+  ),
+  rewriting(
     'least-bigint-quotient',
     ({ shape, operands: [dividend] }) => shape === '? DIV ?' && hasValue(/^-9223372036854775808$/)(dividend),
     ({ template }) => `IF(({0}) = -9223372036854775808 AND ({1}) = 1, {0}, ${template})`,
@@ -244,11 +262,12 @@ export const OPERAND_EXCUSES: readonly Excuse[] = [
   ),
   rewriting(
     'member-as-json',
-    ({ shape, operands }) => /^JSON_|MEMBER OF| AS JSON/.test(shape) && operands.some(isMember),
-    (one) =>
-      one.shape.startsWith('CAST')
-        ? asJson('{0}', one.operands[0]!)
-        : wrapOperands(one, isMember, (text) => `CONCAT(${text})`),
+    ({ shape, operands }) => /^JSON_|MEMBER OF| AS JSON|->/.test(shape) && operands.some(isMember),
+    (one) => {
+      if (one.shape.startsWith('CAST')) return asJson('{0}', one.operands[0]!);
+      const template = one.template.replace(/^\{0\}->(.*)/, 'JSON_EXTRACT({0}, $1)');
+      return wrapOperands({ ...one, template }, isMember, (text) => `CONCAT(${text})`);
+    },
   ),
   { kind: 'quantified-comparison', forms: asSearches },
   rewriting('last-digit', ({ shape }) => TRANSCENDENTAL.test(shape), withOwnLastDigits),

@@ -142,6 +142,15 @@ export const PLAN_EXCUSES: readonly Excuse[] = [
       return `IF(${tests.join(' OR ')}, NULL, ${template})`;
     },
   ),
+  rewriting(
+    'zero-in-date',
+    ({ shape }) => NEEDS_DAY_NUMBER.test(shape),
+    // A number such as 1000, and a string in another format, have a zero part only once they are parsed.
+    ({ template, operands }) =>
+      operands.flatMap((one, i) =>
+        is('integer', 'fraction', 'string')(one) ? `IF(MONTH({${i}}) * DAY({${i}}) = 0, NULL, ${template})` : [],
+      ),
+  ),
   {
     kind: 'sort-memory',
     statements: ({ error = '', rewrite }) =>
@@ -167,7 +176,7 @@ export const PLAN_EXCUSES: readonly Excuse[] = [
     forms: (one) => [
       withBaseTables(one.template),
       ...(/^(AVG|SUM)\(/.test(one.shape)
-        ? [wrapOperands(one, is('integer'), (text) => `(${text} + 10000 - 10000)`)]
+        ? [wrapOperands(one, is('integer', 'binary', 'string'), (text) => `(${text} + 10000 - 10000)`)]
         : []),
       ...(/^(GROUP_CONCAT\(|COUNT\(DISTINCT )| OVER /.test(one.shape) ? [wrapOperands(one, isText, widen)] : []),
     ],

@@ -22,8 +22,9 @@ import {
 
 const isTimestamp = hasType(/^TIMESTAMP/);
 const WITH_OFFSET = '^[0-9]+-[0-9]+-[0-9]+ [0-9:.]+[+-]';
+const LIKE_DATE = '^[0-9]{2,4}[-/.][0-9]{1,2}[-/.][0-9]';
 const READS_TEMPORAL =
-  / AS (DATE|TIME)|^\w*(YEAR|MONTH|DAY|WEEK|QUARTER|HOUR|MINUTE|SECOND|DATE|TIME|EXTRACT)\w*\(| INTERVAL /;
+  / AS (DATE|TIME)|^\w*(YEAR|MONTH|DAY|WEEK|QUARTER|HOUR|MINUTE|SECOND|DATE|TIME|EXTRACT|CONVERT_TZ)\w*\(| INTERVAL /;
 const isBeyondSigned = (one: Subexpression): boolean => is('integer')(one) && reaches(2 ** 63)(one);
 const hasBareDate = hasValue(/^\d{4}-\d\d-\d\d$/);
 
@@ -153,7 +154,18 @@ export const TEMPORAL_EXCUSES: readonly Excuse[] = [
   rewriting(
     'date-string-as-time',
     ({ shape, operands }) => shape.startsWith('TIMEDIFF(') && operands.some(is('date')) && operands.some(isNumber),
-    () => 'TIMEDIFF(CAST({0} AS DATETIME), CAST({1} AS DATETIME))',
+    (one) =>
+      wrapOperands(
+        one,
+        (operand) => isNumber(operand) || operand.type === 'DATE',
+        (text) => `CAST(${text} AS DATETIME)`,
+      ),
+  ),
+  rewriting(
+    'date-string-as-time',
+    ({ shape, operands: [start] }) =>
+      /^(ADDTIME|SUBTIME|TIMEDIFF)\(/.test(shape) && is('string')(start) && hasValue(new RegExp(LIKE_DATE))(start),
+    ({ template }) => `IF({0} REGEXP '${LIKE_DATE}' AND YEAR({0}) IS NULL, NULL, ${template})`,
   ),
   rewriting(
     'date-as-added-time',
@@ -226,6 +238,17 @@ export const TEMPORAL_EXCUSES: readonly Excuse[] = [
       // The calendar repeats after 400 years.
       const later = `${name}(({0}) + INTERVAL 400 YEAR, {1})`;
       return `IFNULL(${one.template}, IF(${later} LIKE '0400-%', INSERT(${later}, 1, 4, '0000'), NULL))`;
+    },
+  ),
+  rewriting(
+    'year-zero-in-sum',
+    ({ shape, operands: [start] }) =>
+      /^(DATE_ADD|DATE_SUB|ADDDATE|SUBDATE)\(|^\? [+-] INTERVAL /.test(shape) &&
+      hasValue(is('year')(start) ? /^0+$/ : /^000[01]-(?!00)/)(start),
+    ({ template, operands: [start] }) => {
+      const date = is('year')(start) ? "CONCAT(LPAD({0}, 4, '0'), '-01-01 00:00:00')" : '({0})';
+      const [sum, later] = [date, `(${date} + INTERVAL 400 YEAR)`].map((text) => `(${template.replace('{0}', text)})`);
+      return `IF(${later} LIKE '0400-%', INSERT(${later}, 1, 4, '0000'), ${sum})`;
     },
   ),
   rewriting(

@@ -50,6 +50,8 @@ export function comparableValue(printed: string): string {
   const value = printed.replace(/^(-?\d+)\.0+$/, '$1');
   // The servers print a time beyond the range of TIME differently.
   if (Number(/^-?(\d+):\d\d:\d\d/.exec(value)?.[1]) > 838) return 'overlong time';
+  // MySQL may print a large unsigned integer as a negative one.
+  if (/^18446744073709551\d{3}$/.test(value)) return String(BigInt.asIntN(64, BigInt(value)));
   if (Math.abs(Number(value)) >= 1e60) return 'overlong number';
   if (isNumeric(value) && /[.e]/.test(value) && Math.abs(Number(value)) < 1e-60) return '0';
   if (isNumeric(value) && (value.length > 15 || /[.e]/.test(value)))
