@@ -67,6 +67,16 @@ export async function takeSnapshot(mysql: Server, name: string): Promise<void> {
   await mysql.run(`INSERT ${KEEPING_VALUES} INTO ${SNAPSHOT} SELECT * FROM ${name}`);
 }
 
+/** A JSON date keeps its time of day, and a JSON number is read exactly. */
+function convertedDocument(column: string, isToTime: boolean, isToExact: boolean): string {
+  const [text, type] = [`JSON_UNQUOTE(${column})`, `JSON_TYPE(${column})`];
+  if (isToTime)
+    return `CASE ${type} WHEN 'DATE' THEN '0' WHEN 'DATETIME' THEN SUBSTRING(${text}, 12) ELSE IF(${text} = '', '""', ${text}) END`;
+  const document = `JSON_EXTRACT(${column}, '$')`;
+  const isInexact = `${type} IN ('DOUBLE', 'UNSIGNED INTEGER') AND ${text} NOT LIKE '%e%'`;
+  return isToExact ? `IF(${isInexact}, CAST(CAST(${text} AS DECIMAL(65, 30)) AS JSON), ${document})` : document;
+}
+
 /** Returns an expression for the old value. For a bare column, MySQL would use the conversions of ALTER TABLE. */
 function convertedValue(column: string, from: string, to: string, charset: string): string {
   const isMember = /^(ENUM|SET)/.test(from);
@@ -95,7 +105,7 @@ function convertedValue(column: string, from: string, to: string, charset: strin
   if (from.startsWith('TIME') && /^\w*INT/.test(to)) return `CAST(${column} AS SIGNED)`;
   // MySQL stores the zero date for a JSON column that holds no date, but NULL for the result of a function.
   if (from === 'JSON' && /^(DATE|TIMESTAMP)/.test(to)) return column;
-  if (from === 'JSON') return isToTime ? `JSON_UNQUOTE(${column})` : `JSON_EXTRACT(${column}, '$')`;
+  if (from === 'JSON') return convertedDocument(column, isToTime === true, isToNumber && !/^(DOUBLE|FLOAT)/.test(to));
   if (to === 'JSON' && /^(\w*INT|DECIMAL|DOUBLE|FLOAT)/.test(from)) return `CONCAT(${column})`;
   // MySQL misreads numbers in utf16.
   if (/CHAR|TEXT/.test(from) && !/CHAR|TEXT|BINARY|BLOB/.test(to)) return `CONVERT(${column} USING utf8mb4)`;
@@ -178,9 +188,19 @@ class Copy {
       if (inserted.error === undefined || isAboutOthers(inserted)) inserted = await mysql.ask(insert('IGNORE'));
     }
     await mysql.run('SET explicit_defaults_for_timestamp = ON');
+    inserted = await this.#withOldValueInError(inserted, redefined);
     const { rows, columns } = await readTable(mysql, COPY);
     const warnings = [...new Set([...altered.warnings, ...inserted.warnings.filter(isAboutChange)])].sort();
     return this.#renamed({ ...inserted, rows, columns, warnings });
+  }
+
+  /** `convertedValue` replaces some numbers that are no dates with -1, but the error has to name the number itself. */
+  async #withOldValueInError(answer: Answer, oldNames: ReadonlyMap<unknown, string | undefined>): Promise<Answer> {
+    const { error = '' } = answer;
+    const [, column, row] = /^1292 Incorrect date\w* value: '-1' for column '(.+)' at row (\d+)$/.exec(error) ?? [];
+    if (column === undefined) return answer;
+    const { rows } = await this.#mysql.run(`SELECT ${oldNames.get(column)} FROM ${SNAPSHOT} ORDER BY id`);
+    return { ...answer, error: error.replace("'-1'", `'${rows[Number(row) - 1]?.[0]}'`) };
   }
 
   #renamed(answer: Answer): Answer {

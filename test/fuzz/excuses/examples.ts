@@ -576,6 +576,22 @@ const ALTERATIONS: readonly Example[] = [
   { kind: 'alter-as-insert', sql: 'ALTER TABLE r1 MODIFY c1 INT NULL', table: ['c1 JSON', "'1'", "'[1]'"] },
   {
     kind: 'alter-as-insert',
+    sql: 'ALTER TABLE r1 MODIFY c1 INT NULL',
+    table: ['c1 JSON', "'2.5'", `'"10"'`],
+  },
+  {
+    kind: 'alter-as-insert',
+    sql: 'ALTER TABLE r1 MODIFY c1 TIME NULL',
+    table: ['c1 JSON', "CAST(DATE'2020-02-29' AS JSON)", "CAST(TIMESTAMP'2020-01-01 10:00:00' AS JSON)"],
+  },
+  {
+    kind: 'alter-as-insert',
+    sql: 'ALTER TABLE r1 MODIFY c1 DATETIME NULL',
+    table: ['c1 DOUBLE', '1000', '-2.5'],
+    conditions: { sqlMode: ['STRICT_ALL_TABLES'] },
+  },
+  {
+    kind: 'alter-as-insert',
     sql: "ALTER TABLE r1 MODIFY c2 ENUM('a','b') NULL",
     table: ['c1 DATE, c2 TEXT', "'0000-00-00', 'a'", "NULL, 'q'"],
   },
