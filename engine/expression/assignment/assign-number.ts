@@ -74,6 +74,8 @@ export function assignInt(from: FieldType, to: FieldType, isHexLiteral: boolean)
     default: {
       const exact = decimalConverter(from);
       return (value, site) => {
+        const root = from.class === 'json' ? (value as Json).root : undefined;
+        if (typeof root === 'number') return clamp(integerOfReal(root), site);
         const number = exact(value, site);
         const whole = number.round(0).coefficient;
         return clamp(to.unsigned && whole === 0 && number.sign < 0 ? -1 : whole, site);

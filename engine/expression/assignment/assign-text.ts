@@ -147,6 +147,7 @@ function reportTooLong(site: AssignmentSite): void {
 
 export function assignBytes(from: FieldType, to: FieldType): Assignment {
   const limit = byteLimit(to) ?? to.length;
+  const isFitted = from.class === 'real' && byteLimit(to) === undefined;
   const text = valueFormatterOf(from);
   const bytesOf = (value: Parameters<Assignment>[0]): Uint8Array => {
     if (value instanceof Uint8Array) return value;
@@ -154,7 +155,7 @@ export function assignBytes(from: FieldType, to: FieldType): Assignment {
     return isBitString(from) ? Buffer.from(text(value), 'latin1') : from.charset.encode(text(value));
   };
   return (value, site) => {
-    let bytes = from.class === 'real' ? Buffer.from(realText(value as number, limit, site)) : bytesOf(value);
+    let bytes = isFitted ? Buffer.from(realText(value as number, limit, site)) : bytesOf(value);
     if (bytes.length > limit) {
       reportTooLong(site);
       bytes = bytes.slice(0, limit);

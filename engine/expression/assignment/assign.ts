@@ -61,6 +61,9 @@ function assignment(from: FieldType, to: FieldType, options: AssignmentOptions):
     const ofText = assignment(fieldTypes.longtext(), to, options);
     return (value, site) => ofText(vectorText(value as Uint8Array), site);
   }
+  // Only TEXT and BLOB columns get the bytes of a BIT value.
+  if (from.name === 'bit' && /^(var)?(char|binary)$/.test(to.name))
+    return assignment(fieldTypes.bigint({ unsigned: true }), to, options);
   switch (to.class) {
     case 'int':
       if (to.name === 'bit') return assignBit(from);

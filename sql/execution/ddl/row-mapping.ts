@@ -14,6 +14,7 @@ import {
   type FieldType,
   fieldTypes,
   implicitDefault,
+  type Json,
   SqlError,
   sqlErrors,
   type TableInfo,
@@ -153,9 +154,6 @@ function withTruncationError(assign: ColumnAssigner, { name }: ColumnInfo): Colu
 
 function convertingAssigner(from: FieldType, column: ColumnInfo): ColumnAssigner {
   const { type: to } = column;
-  // Unlike INSERT, ALTER TABLE takes a BIT value for a number, and not for a string of bytes.
-  if (from.name === 'bit' && /^(var)?(char|binary)$/.test(to.name))
-    return columnAssigner({ ...BIGINT_TYPE, unsigned: true }, column);
   if (
     (to.name === 'bit' && from.class !== 'int' && from.class !== 'decimal') ||
     (to.name === 'year' && from.class === 'real') ||
@@ -172,6 +170,12 @@ function convertingAssigner(from: FieldType, column: ColumnInfo): ColumnAssigner
     const assign = columnAssigner(from, column);
     return (evaluation, value, number) =>
       assign(evaluation, value instanceof Decimal && value.round(0).sign === 0 ? ZERO : value, number);
+  }
+  if (from.class === 'json' && to.class === 'int') {
+    // Unlike INSERT, ALTER TABLE rounds a JSON double half away from zero.
+    const [assign, viaString] = [columnAssigner(from, column), assignerViaString(from, column)];
+    return (evaluation, value, number) =>
+      (typeof (value as Json | null)?.root === 'number' ? viaString : assign)(evaluation, value, number);
   }
   if (isShortenedString(from, column.type)) return withTruncationError(columnAssigner(from, column), column);
   return convertsViaString(from, to) ? assignerViaString(from, column) : columnAssigner(from, column);
