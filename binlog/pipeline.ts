@@ -195,15 +195,13 @@ export class Pipeline {
   }
 }
 
-/** Returns undefined if there were none, or if they have been garbage collected. */
+/**
+ * Returns undefined if there were none, or if they have been garbage collected. The read skips the safe point check, which
+ * after a long downtime refuses versions that GC has kept for the binlog.
+ */
 async function readSettingsAt(storage: Storage, ts: Ts): Promise<BinlogSettings | undefined> {
-  try {
-    const record = await storage.snapshot(ts).get(binlogSettingsKey);
-    return record && decodeBinlogSettings(record);
-  } catch (error) {
-    if (error instanceof TransactionError && error.kind === 'snapshot-too-old') return undefined;
-    throw error;
-  }
+  const record = await storage.snapshot(ts, { isWaitedFor: true }).get(binlogSettingsKey);
+  return record && decodeBinlogSettings(record);
 }
 
 /** Returns whether the store still has every change after `ts`. */
