@@ -95,8 +95,7 @@ export async function openLogFiles(
     startTs: BigInt(start.after) as Ts,
     settings,
     reaches: (ts) => hasHistorySince(storage, ts),
-    // A side log derives its settings from those of the main binlog.
-    settingsAt: options.name === undefined ? (ts) => readSettingsAt(storage, ts) : undefined,
+    settingsAt: (ts) => readSettingsAt(storage, ts),
     // Only the main binlog has replication slots.
     slots: options.name === undefined ? () => readRetainingSlots(storage) : undefined,
   });
