@@ -23,8 +23,10 @@ export interface BinlogRunOptions {
   readonly followed?: ((feed: ChangeFeed) => ChangeFeed) | undefined;
 }
 
-const FAULTS = ['crash', 'restart', 'node', 'node', 'slow-disk', 'clock-jump'] as const;
+const FAULTS = ['crash', 'outage', 'restart', 'node', 'node', 'slow-disk', 'clock-jump'] as const;
 const LONGEST_CALM_MS = 3000;
+/** An outage lasts longer than the GC life time. */
+const OUTAGE_MS = 2500;
 const CLIENTS = 3;
 const THINKING_MS = 60;
 const CHECK_EVERY_MS = 2500;
@@ -110,13 +112,13 @@ class BinlogRun {
     });
   }
 
-  #powerCycle(): void {
+  #powerCycle(downMs = 0): void {
     this.#life = undefined;
     this.#busy = 0;
     this.#era++;
     this.#machine.crash();
     this.#memory.crash(this.#random);
-    this.#world.queue.schedule(this.#random.below(200), () => this.#boot());
+    this.#world.queue.schedule(downMs + this.#random.below(200), () => this.#boot());
   }
 
   #strike({ kind, dice }: PlannedFault): void {
@@ -124,6 +126,7 @@ class BinlogRun {
     if (life === undefined || this.#isStill) return;
     this.trace.note(`fault ${kind}`);
     if (kind === 'crash') this.#powerCycle();
+    else if (kind === 'outage') this.#powerCycle(OUTAGE_MS);
     else if (kind === 'restart') {
       this.#life = undefined;
       const era = this.#era;
