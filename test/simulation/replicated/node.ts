@@ -118,6 +118,10 @@ export class Node {
     return pairs.map(({ key, value }) => `${key}=${Buffer.from(value).toString('latin1')}`).join('\n');
   }
 
+  get term(): number | undefined {
+    return this.#life?.peer.term;
+  }
+
   get peerId(): PeerId | undefined {
     return this.#life?.peer.peerId;
   }

@@ -1,9 +1,11 @@
 /**
  * Checks Raft's invariants from outside the nodes: there is one leader per term, logs agree on all applied entries, a
- * leader has every entry that was applied anywhere, and replicas at the same applied index hold the same bytes.
+ * leader has every entry that was committed up to its term, and replicas at the same applied index hold the same bytes.
  */
 
+import { defined } from '../../../base/index.ts';
 import type { RegionMessage } from '../../../tikv-lite/index.ts';
+import type { AppliedHistory } from '../cluster/applied-entries.ts';
 import { check } from '../support/outcome.ts';
 import type { Node } from './node.ts';
 
@@ -11,8 +13,7 @@ export class RaftChecks {
   readonly #nodes: readonly Node[];
   readonly #failed: (error: unknown) => void;
   readonly #leaders = new Map<number, number>();
-  /** The term of every entry that some replica applied. */
-  readonly #appliedTerms: (number | undefined)[] = [];
+  readonly #applied: AppliedHistory = { terms: [], committedIn: [] };
 
   constructor(nodes: readonly Node[], failed: (error: unknown) => void) {
     this.#nodes = nodes;
@@ -54,19 +55,24 @@ export class RaftChecks {
   }
 
   #checkApplied(node: Node, index: number): void {
+    const { terms, committedIn } = this.#applied;
+    const nodeTerm = defined(node.term, 'a node with an applied index runs');
     for (let at = index; at > 0; at--) {
       const term = node.termAt(at);
       if (term === undefined) break;
-      const known = this.#appliedTerms[at];
+      const known = terms[at];
       check(known === undefined || known === term, () => `entry ${at} was applied in term ${known} and in ${term}`);
-      this.#appliedTerms[at] = term;
+      terms[at] = term;
+      committedIn[at] = Math.min(committedIn[at] ?? nodeTerm, nodeTerm);
     }
   }
 
   #checkCompleteness(storeId: number, term: number): void {
     const leader = this.#nodes.find((node) => node.storeId === storeId);
-    for (const [index, applied] of this.#appliedTerms.entries()) {
-      if (applied === undefined) continue;
+    const { terms, committedIn } = this.#applied;
+    for (const [index, applied] of terms.entries()) {
+      // Delayed votes can elect a leader after a later term has committed entries.
+      if (applied === undefined || (committedIn[index] ?? 0) > term) continue;
       const own = leader?.termAt(index);
       check(
         own === applied,
