@@ -13,7 +13,7 @@ export {
 } from './charset/collations.ts';
 export { hasPinyinOrder } from './charset/pinyin-order.ts';
 export { replaceUnmappedCodes } from './charset/unmapped-codes.ts';
-export { formatBytesForError, validPrefixBytes } from './charset/valid-prefix.ts';
+export { escapeUnprintableBytes, formatBytesForError, validPrefixBytes } from './charset/valid-prefix.ts';
 export { trimEndSpaces } from './charset/weighted-order.ts';
 export { INDEX_FUNCTIONS, type IndexMetric, vectorDistance } from './embedding/distance.ts';
 export { FLOAT_BYTES, parseVector, unpackVector, vectorText, vectorType } from './embedding/vector-value.ts';

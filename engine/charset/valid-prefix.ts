@@ -27,14 +27,20 @@ function lastCharacterBoundary(charset: Charset, bytes: Uint8Array, from: number
 /** How many bytes of a bad string MySQL shows: \xF0\x9F\x90\x9F… */
 const MAX_BYTES_IN_ERROR = 6;
 
+/** Shows the bytes that are not printable ASCII as \xC3. `binary` has one character for each byte. */
+export function escapeUnprintableBytes(binary: string): string {
+  return binary.replace(/[^ -~]/g, (byte) => escapeByte(byte.charCodeAt(0)));
+}
+
+function escapeByte(byte: number): string {
+  return `\\x${byte.toString(16).toUpperCase().padStart(2, '0')}`;
+}
+
 /** Formats invalid bytes as MySQL's messages do. In a wide character set, such as utf16, no byte is a character. */
 export function formatBytesForError(bytes: Uint8Array, isWide = false): string {
   let shown = '';
   for (const byte of bytes.subarray(0, MAX_BYTES_IN_ERROR)) {
-    shown +=
-      !isWide && byte >= 0x20 && byte < 0x7f
-        ? String.fromCharCode(byte)
-        : `\\x${byte.toString(16).toUpperCase().padStart(2, '0')}`;
+    shown += !isWide && byte >= 0x20 && byte < 0x7f ? String.fromCharCode(byte) : escapeByte(byte);
   }
   return bytes.length > MAX_BYTES_IN_ERROR ? `${shown}...` : shown;
 }

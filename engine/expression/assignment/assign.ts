@@ -61,8 +61,8 @@ function assignment(from: FieldType, to: FieldType, options: AssignmentOptions):
     const ofText = assignment(fieldTypes.longtext(), to, options);
     return (value, site) => ofText(vectorText(value as Uint8Array), site);
   }
-  // Only TEXT and BLOB columns get the bytes of a BIT value.
-  if (from.name === 'bit' && /^(var)?(char|binary)$/.test(to.name))
+  // These columns get the number of a BIT value, while TEXT and BLOB columns get its bytes.
+  if (from.name === 'bit' && /^(var)?(char|binary)$|^(date|time)/.test(to.name))
     return assignment(fieldTypes.bigint({ unsigned: true }), to, options);
   switch (to.class) {
     case 'int':

@@ -3,6 +3,7 @@
  * conversion problems as errors, warnings or notes.
  */
 
+import { escapeUnprintableBytes } from '../../charset/valid-prefix.ts';
 import type { SqlError } from '../../errors/sql-error.ts';
 import { dataTruncatedNote } from '../../errors/sql-errors.ts';
 import type { DateRules } from '../../types/date-time-parse.ts';
@@ -62,12 +63,7 @@ export function isStrict(context: EvaluationContext): boolean {
  * Plane as '?'. A string ends at its first NUL.
  */
 export function formatValueForError(value: NonNullDatum, text: string): string {
-  if (value instanceof Uint8Array) {
-    return text.replace(
-      /[^\x20-\x7e]/g,
-      (byte) => `\\x${byte.charCodeAt(0).toString(16).toUpperCase().padStart(2, '0')}`,
-    );
-  }
+  if (value instanceof Uint8Array) return escapeUnprintableBytes(text);
   if (!/[\0\ud800-\udbff]/.test(text)) return text;
   const [beforeNul = ''] = text.split('\0', 1);
   return beforeNul.replace(/[\ud800-\udbff][\udc00-\udfff]/g, '?');

@@ -9,7 +9,7 @@ import { LENIENT_DATES, parseDateTime } from '../../types/date-time-parse.ts';
 import type { FieldType, TypeClass } from '../../types/field-type.ts';
 import { jsonCollation } from '../collation-aggregation.ts';
 import type { ArgumentKind } from '../definition.ts';
-import { type CallExpression, callOf, constantText, type Expression } from '../expression.ts';
+import { type CallExpression, callOf, constantText, type Expression, isHexLiteral } from '../expression.ts';
 import { isDateAddOrSub, isTemporalAddOrSub, isTimeAddOrSub, precisionOf } from '../functions/arithmetic-types.ts';
 import { isTemporal } from '../functions/type-groups.ts';
 import {
@@ -77,7 +77,12 @@ export function castTo(expression: Expression, kind: ArgumentKind, collation: Co
       return castNode(expression, type.class === 'null' ? doubleType(0) : doubleType());
     case 'decimal':
       // Unlike CAST(… AS DECIMAL), this keeps the digits that the value has.
-      return type.class === 'decimal' ? expression : conversionNode('to decimal', expression, decimalTypeFor(type));
+      if (type.class === 'decimal') return expression;
+      return conversionNode(
+        'to decimal',
+        expression,
+        decimalTypeFor(isHexLiteral(expression) ? bigintType(true) : type),
+      );
     case 'text':
       return castToText(expression, collation);
     case 'bytes':

@@ -66,6 +66,22 @@ export function assignedValue(
   return { value: compileValue(item), assign, subquery, isVolatile: isVolatile(item) };
 }
 
+/**
+ * Like `assignedValue`, for a change of an existing row that has the column at `position` of the input. As in MySQL,
+ * `SET c = c` keeps a value that sql_mode refuses, such as a zero date.
+ */
+export function updatedValue(
+  item: Expression | undefined,
+  column: AssignedColumn,
+  position: number,
+  refusesNull: boolean,
+): AssignedValue {
+  const assigned = assignedValue(item, column, new Map(), refusesNull);
+  if (item?.kind !== 'column' || item.index !== position || column.type.class !== 'datetime') return assigned;
+  const { assign } = assigned;
+  return { ...assigned, assign: (context, value, row) => value ?? assign(context, value, row) };
+}
+
 /** Converts each value from the type that it has as a literal. */
 function literalAssigner(textType: FieldType, assignerFor: (from: FieldType) => ColumnAssigner): ColumnAssigner {
   let [text, signed, unsigned]: (ColumnAssigner | undefined)[] = [];

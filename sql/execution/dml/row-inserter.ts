@@ -24,12 +24,7 @@ import {
 } from '../../../engine/index.ts';
 import { fullIdSeries } from '../../coordination/ids/id-series.ts';
 import { AutoRandomIds, columnLayout, shardedRowId } from '../../coordination/ids/sharded-ids.ts';
-import {
-  type BoundAssignment,
-  type BoundInsert,
-  type InsertItem,
-  writesRowsFromOtherServer,
-} from '../../planning/binder/bind-insert.ts';
+import { type BoundInsert, type InsertItem, writesRowsFromOtherServer } from '../../planning/binder/bind-insert.ts';
 import { rowBinder } from '../../planning/binder/table-expression.ts';
 import type { Catalog } from '../../schema/catalog/catalog.ts';
 import type { MaxKeyTracker } from '../../schema/table/ascending-keys.ts';
@@ -62,6 +57,7 @@ import {
   ColumnAssignerCache,
   hasExpressionDefault,
   isLargeJsonText,
+  updatedValue,
 } from './assigned-value.ts';
 import { DuplicateRows } from './duplicate-rows.ts';
 import { type AutoIncrementSource, InsertIds } from './insert-ids.ts';
@@ -164,9 +160,15 @@ export class RowInserter {
       refusesNull: this.#refusesNull,
     });
     const refusesNull = this.#refusesNull || bound.source !== undefined;
-    this.#onDuplicate = bound.onDuplicate.map((assignment) => this.#compileAssignment(assignment, refusesNull));
+    this.#onDuplicate = bound.onDuplicate.map(({ offset, value }) => ({
+      offset,
+      ...updatedValue(value, assignedColumn(table, offset), offset, refusesNull),
+    }));
     this.#updatedOffsets = new Set(this.#onDuplicate.map(({ offset }) => offset));
-    this.#setAssignments = bound.sets.map((assignment) => this.#compileAssignment(assignment, false));
+    this.#setAssignments = bound.sets.map(({ offset, value }) => ({
+      offset,
+      ...assignedValue(value, assignedColumn(table, offset), new Map(), false),
+    }));
     this.#returnedChecks = bound.returnedChecks?.map(viewCheck) ?? [];
     const { rules } = this.#rowChanger;
     const given = new Set([...offsets, ...this.#setAssignments.map(({ offset }) => offset)]);
@@ -190,11 +192,6 @@ export class RowInserter {
     this.#idOffset = column?.offset ?? -1;
     this.#duplicates = new DuplicateRows(bound, this.#rowChanger);
     this.#ascendingKeys = ascendingKeys;
-  }
-
-  #compileAssignment({ offset, value }: BoundAssignment, refusesNull: boolean): Assignment {
-    const column = assignedColumn(this.#boundInsert.table, offset);
-    return { offset, ...assignedValue(value, column, new Map(), refusesNull) };
   }
 
   /** Compiles the assignment of `item` to a column. */

@@ -39,7 +39,7 @@ import { planUsageOf } from '../executor/plan-usage.ts';
 import { evaluateUntilFailure } from '../executor/prediction.ts';
 import { RowSubqueries, type RowSubqueryEvaluator } from '../executor/row-subqueries.ts';
 import { readsWholeTable } from '../executor/select-plan.ts';
-import { type AssignedValue, assignedColumn, assignedValue, assignInOrder, isLargeJsonText } from './assigned-value.ts';
+import { type AssignedValue, assignedColumn, assignInOrder, isLargeJsonText, updatedValue } from './assigned-value.ts';
 import type { CatalogLookup } from './guarded-write.ts';
 import { isUnfilteredPointGet, mayPredictIntents, predictIntents } from './predicted-intents.ts';
 import type { ReturnedRows } from './returning.ts';
@@ -369,11 +369,10 @@ export class UpdatePlan {
 function assignmentsOf({ assignments }: BoundUpdate, target: BoundTarget, index: number): readonly Assignment[] {
   return assignments
     .filter((assignment) => assignment.target === index)
-    .map(({ offset, value }) => ({
-      offset,
-      position: target.positions[offset] ?? -1,
-      ...assignedValue(value, assignedColumn(target.table, offset), new Map(), false),
-    }));
+    .map(({ offset, value }) => {
+      const position = target.positions[offset] ?? -1;
+      return { offset, position, ...updatedValue(value, assignedColumn(target.table, offset), position, false) };
+    });
 }
 
 /** Returns the values that the row will get, and assigns them in `input` too. */

@@ -18,6 +18,7 @@ import {
 } from '../../../base/index.ts';
 import {
   type Datum,
+  escapeUnprintableBytes,
   type FieldType,
   type Handle,
   hasLeftovers,
@@ -632,8 +633,12 @@ export class TableWriter {
       .map(({ columnOffset, prefixLength }) => {
         const value = row.values[columnOffset] ?? null;
         if (value === null) return 'NULL';
-        const text = valueFormatterOf(this.table.columns[columnOffset]?.type as FieldType)(value);
-        return prefixLength < 0 ? text : takeCodePoints(text, prefixLength);
+        const type = this.table.columns[columnOffset]?.type as FieldType;
+        const whole = valueFormatterOf(type)(value);
+        // MySQL omits the padding of a BINARY value.
+        const text = type.name === 'binary' ? whole.replace(/(?<!^)\0+$/, '') : whole;
+        const part = prefixLength < 0 ? text : takeCodePoints(text, prefixLength);
+        return type.class === 'bytes' || type.name === 'bit' ? escapeUnprintableBytes(part) : part;
       })
       .join('-');
   }
