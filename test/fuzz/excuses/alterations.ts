@@ -31,6 +31,16 @@ export const ALTERATION_RULES: readonly MessageRule[] = [
       isAlteration(found) && counterparts(side, found).some((other) => isSameRefusal(message, other, found)),
   },
   {
+    kind: 'alter-first-of-two-errors',
+    // MySQL passes over a time with an exponent, and fails at a later row.
+    covers: (_message, side, found) => {
+      const pattern = /^1292 Incorrect time value: '(.*)' for column '(.+)' at row (\d+)$/s;
+      const [own, other] = [pattern.exec(found.ours), pattern.exec(found.theirs)];
+      if (side === 'ours' || own === null || other === null || !isAlteration(found)) return false;
+      return /\de/i.test(own[1]!) && own[2] === other[2] && Number(own[3]) < Number(other[3]);
+    },
+  },
+  {
     kind: 'alter-duplicate-index-warning',
     covers: (message, side, { sql }) => side === 'theirs' && sql.includes('DROP COLUMN') && numberOf(message) === 1831,
   },
@@ -66,7 +76,6 @@ export const ALTERATION_RULES: readonly MessageRule[] = [
 export const ALTERATION_EXCUSES: readonly Excuse[] = [
   { kind: 'alter-as-insert' },
   { kind: 'alter-virtual-column' },
-  { kind: 'alter-first-of-two-errors' },
   { kind: 'alter-empty-text-default' },
   { kind: 'alter-member-in-key' },
   {

@@ -603,6 +603,11 @@ const ALTERATIONS: readonly Example[] = [
   },
   {
     kind: 'alter-first-of-two-errors',
+    sql: 'ALTER TABLE r1 MODIFY c1 TIME NULL',
+    table: ['c1 TEXT', "'1e2'", "'zebra'"],
+  },
+  {
+    kind: 'alter-first-of-two-errors',
     sql: 'ALTER TABLE r1 CHANGE c1 n1 DATE NULL, DROP COLUMN c2',
     table: ['c1 INT, c2 INT, CONSTRAINT r1_h1 CHECK (c1 > id), CONSTRAINT r1_h2 CHECK (c2 > id)', '2, 2'],
   },
