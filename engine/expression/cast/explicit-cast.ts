@@ -17,7 +17,7 @@ import { reportDataError, reportTruncated, tooLongForPacket } from '../diagnosti
 import type { EvaluationContext } from '../evaluation-context.ts';
 import type { CallExpression, Coercibility, Expression } from '../expression.ts';
 import { isDateAddOrSub, isTemporalAddOrSub } from '../functions/arithmetic-types.ts';
-import { isTextual } from '../functions/type-groups.ts';
+import { isTemporal, isTextual } from '../functions/type-groups.ts';
 import { printInMessage } from '../print.ts';
 import { byteLength, datetimeType, stringType, textLength, withNullable, yearType } from '../result-types.ts';
 import { codePointLength, takeCodePoints } from '../text/code-points.ts';
@@ -25,12 +25,14 @@ import { type Converter, castDefinition, converter } from './cast.ts';
 import {
   castDateToNumber,
   castNode,
+  fractionalSecondsPrecision,
   isDateConditional,
   isEnumOrSetConditional,
   mapBranches,
   withCurrentDate,
 } from './implicit-cast.ts';
 import { fitTimeFraction } from './temporal-cast.ts';
+import { valueFormatterOf } from './text-of.ts';
 
 /** Binds CAST(expression AS type). `type.length` is the length given in parentheses, or −1 if there is none. */
 export function resolveCast(expression: Expression, type: FieldType): Expression {
@@ -117,9 +119,14 @@ function defineExplicitCast(name: string): FunctionDefinition {
     const convert = converter(call.args[0]!, call.type);
     const finish = resultFitter(call);
     const narrows = isNarrowing(call.args[0]!.type, call.type);
+    const print = call.type.class === 'datetime' ? valueFormatterOf(call.args[0]!.type) : undefined;
     return (context, value) => {
       const converted = convert(context, value);
       if (converted === null) return null;
+      if (print && isRejectedZeroInDate(context, converted as DateTime)) {
+        reportDataError(context, sqlErrors.incorrectTemporal('datetime', print(value)));
+        return null;
+      }
       return finish(context, narrows ? replaceMissingCharacters(converted as string, call.type.charset) : converted);
     };
   });
@@ -136,8 +143,8 @@ function resultFitter(call: CallExpression): Converter {
       return call.name === 'cast to length' ? fitBytes(type) : (_context, value) => value;
     case 'datetime':
       return (context, value) => {
-        const date = enforceNoZeroInDate(context, value as DateTime);
-        if (date === null || isRejectedZeroDate(context, date, call.args[0]!.type)) return null;
+        const date = value as DateTime;
+        if (isRejectedZeroDate(context, date, call.args[0]!.type)) return null;
         const fitted = context.sqlMode.timeTruncateFractional ? date.truncateTo(type.scale) : date.roundTo(type.scale);
         if (fitted === undefined) reportDataError(context, sqlErrors.datetimeFunctionOverflow('datetime'));
         // A date with a zero part cannot be advanced to the next second.
@@ -151,8 +158,25 @@ function resultFitter(call: CallExpression): Converter {
 }
 
 /** Zero parts (2020-00-01) do not survive a cast under NO_ZERO_IN_DATE. */
+function isRejectedZeroInDate({ sqlMode }: EvaluationContext, value: DateTime): boolean {
+  return sqlMode.noZeroInDate && value.hasZeroPart && !value.isZero;
+}
+
+/** Makes DATE or TIMESTAMP cast a sole string or number, so that a warning shows it as it was given. */
+export function castingToDate(definition: FunctionDefinition): FunctionDefinition {
+  return {
+    ...definition,
+    resolve: (args, options) => {
+      const value = args[0]!;
+      if (args.length > 1 || isTemporal(value.type.class)) return definition.resolve(args, options);
+      return definition.resolve([resolveCast(value, datetimeType(fractionalSecondsPrecision(value)))], options);
+    },
+  };
+}
+
+/** Returns NULL with a warning for a date with a zero part under NO_ZERO_IN_DATE. */
 export function enforceNoZeroInDate(context: EvaluationContext, value: DateTime): DateTime | null {
-  if (!context.sqlMode.noZeroInDate || !value.hasZeroPart || value.isZero) return value;
+  if (!isRejectedZeroInDate(context, value)) return value;
   reportDataError(context, sqlErrors.incorrectTemporal('datetime', value.toString()));
   return null;
 }

@@ -199,9 +199,9 @@ export function fractionalSecondsPrecision(expression: Expression): number {
     return Math.min(/\.(\d+)/.exec(text)?.[1]?.length ?? 0, 6);
   }
   if (expression.kind === 'call' && type.class === 'string' && expression.args.every(isConstant)) {
-    return isDateAddOrSub(expression)
-      ? dateAddPrecision(expression)
-      : Math.max(...expression.args.map(fractionalSecondsPrecision));
+    if (isDateAddOrSub(expression)) return dateAddPrecision(expression);
+    const digits = Math.max(...expression.args.map(fractionalSecondsPrecision));
+    return digits > 0 && isTimeAddOrSub(expression) ? 6 : digits;
   }
   switch (type.class) {
     case 'datetime':

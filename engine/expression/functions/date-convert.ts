@@ -11,7 +11,7 @@ import { Decimal } from '../../types/decimal.ts';
 import type { FieldType } from '../../types/field-type.ts';
 import { clampTime, MAX_TIME_MICROS, timeText } from '../../types/time-value.ts';
 import { fixedTimeZone, isObsoleteZoneName, type TimeZone } from '../../types/time-zone.ts';
-import { enforceNoZeroInDate, isRejectedZeroDate } from '../cast/explicit-cast.ts';
+import { castingToDate, enforceNoZeroInDate, isRejectedZeroDate } from '../cast/explicit-cast.ts';
 import { castTo, fractionalSecondsPrecision, numericSecondsPrecision } from '../cast/implicit-cast.ts';
 import { localDateTime } from '../cast/temporal-cast.ts';
 import { constantNode, nodeFromRowFunction, vectorizeBinary, vectorizeUnary } from '../compiled-node.ts';
@@ -341,7 +341,7 @@ export const dateConvertFunctions: readonly FunctionDefinition[] = [
   fromDays,
   secToTime,
   timeToSec,
-  timestamp,
+  castingToDate(timestamp),
   convertTz,
   getFormat,
 ];

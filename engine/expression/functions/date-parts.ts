@@ -12,7 +12,7 @@ import {
 import type { Datum, Int } from '../../types/datum.ts';
 import type { FieldType } from '../../types/field-type.ts';
 import { timeToNumber } from '../../types/time-value.ts';
-import { enforceNoZeroInDate } from '../cast/explicit-cast.ts';
+import { castingToDate, enforceNoZeroInDate } from '../cast/explicit-cast.ts';
 import { castTo, fractionalSecondsPrecision } from '../cast/implicit-cast.ts';
 import { localDateTime, statementDateTime } from '../cast/temporal-cast.ts';
 import { nullaryNode } from '../compiled-node.ts';
@@ -246,7 +246,9 @@ export const datePartFunctions: readonly FunctionDefinition[] = [
   defineCurrentTimeFunction('utc_timestamp', datetimeType, (context, fsp) => utcDateTime(context).truncateTo(fsp)),
   defineCurrentTimeFunction('utc_date', dateType, (context) => utcDateTime(context).dateOnly()),
   defineCurrentTimeFunction('utc_time', timeType, (context, fsp) => truncateMicros(utcDateTime(context).micros, fsp)),
-  datePart('date', dateType(), (value, context) => enforceNoZeroInDate(context, value)?.dateOnly() ?? null),
+  castingToDate(
+    datePart('date', dateType(), (value, context) => enforceNoZeroInDate(context, value)?.dateOnly() ?? null),
+  ),
   scalar({
     name: 'time',
     traits: IMMUTABLE,

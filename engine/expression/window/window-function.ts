@@ -50,7 +50,7 @@ export function resolveWindowFunction(
     const resolved = resolveAggregate(name, args, aggregateOptions, options);
     // MySQL keeps the results of window functions in a temporary table, which rounds an average and makes BIT a
     // number.
-    const type = resolved.type.name === 'bit' ? bigintType(true) : withoutComputedScale(resolved.type);
+    const type = withoutComputedScale(bitsAsInteger(resolved.type));
     const aggregate = { ...resolved, type };
     return { name: aggregate.name, args: aggregate.args, type: aggregate.type, aggregate };
   }
@@ -72,20 +72,24 @@ function resolveSignature(
     case 'lag':
     case 'lead': {
       const [value, offset, otherwise] = args;
-      if (otherwise === undefined) return { args, type: withNullable(value!.type, true) };
+      if (otherwise === undefined) return { args, type: withNullable(bitsAsInteger(value!.type), true) };
       const { type } = aggregateTypes([value!, otherwise], name, options);
       return { args: [castToAggregated(value!, type), offset!, castToAggregated(otherwise, type)], type };
     }
     case 'first_value':
     case 'last_value':
     case 'nth_value':
-      return { args, type: withNullable(args[0]!.type, true) };
+      return { args, type: withNullable(bitsAsInteger(args[0]!.type), true) };
     default:
       return { args, type: withNullable(bigintType(true, 21), name === 'ntile') };
   }
 }
 
 /** One end of a frame, ready for evaluation. */
+function bitsAsInteger(type: FieldType): FieldType {
+  return type.name === 'bit' ? bigintType(true) : type;
+}
+
 export type FrameBound =
   | { readonly kind: 'unbounded-preceding' }
   | { readonly kind: 'unbounded-following' }
