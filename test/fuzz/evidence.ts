@@ -31,8 +31,11 @@ export interface Subexpression extends Composite {
    * If it fails, the answers for each row alone, since the first error hides those of later rows. If a
    * table is empty, the answer for a row of NULLs, which shows the errors that do not depend on a row.
    */
-  readonly singleRows?: readonly Answers[];
+  readonly singleRows?: readonly SingleRow[];
 }
+
+/** The answers for one row, which `source` selects. */
+export type SingleRow = Answers & Pick<Subexpression, 'source'>;
 
 export type Clause = 'select list' | 'condition' | 'order' | 'values';
 
@@ -165,11 +168,11 @@ class Analyzer {
     const source = this.#sourceOf([...named].filter((alias) => !own.has(alias)));
     const { ours, theirs } = await this.#ask(probeOf({ source }, sql));
     const hasNoRows = theirs.rows.length === 0 && composite.operands.length > 0;
-    let singleRows: readonly Answers[] = [];
+    let singleRows: readonly SingleRow[] = [];
     if (theirs.error !== undefined) singleRows = await this.#askForEachRow(sql, source);
     const isOnlyTheirs = theirs.error !== undefined && ours.error === undefined && ours.rows.length === 0;
     if (hasNoRows && (theirs.error === undefined || isOnlyTheirs))
-      singleRows = [await this.#ask(probeOf({ source: withNullRow(source) }, sql))];
+      singleRows = [await this.#askForRow(sql, withNullRow(source))];
     const [type = 'UNKNOWN'] = [theirs, ours, ...singleRows.map((row) => row.theirs)].flatMap(({ types }) => types);
     const [, alias, column] = /^(\w+)\.([a-z][\w\p{L}]*)$/u.exec(sql) ?? [];
     const declared = alias && column && declaredType(this.#definitions.get(this.#tableOf(alias)) ?? '', column);
@@ -194,13 +197,17 @@ class Analyzer {
     return { ours, theirs };
   }
 
-  /** Returns nothing unless the expression reads exactly one table. */
-  async #askForEachRow(sql: string, source: string): Promise<readonly Answers[]> {
-    const [, from, id] = /^( FROM \S+ \S+) ORDER BY (\S+)$/.exec(source) ?? [];
-    if (id === undefined) return [];
-    const answers: Answers[] = [];
-    for (const [value] of (await this.#servers.theirs.ask(`SELECT ${id}${source} LIMIT ${MAX_SINGLE_ROWS}`)).rows)
-      answers.push(await this.#ask(probeOf({ source: `${from} WHERE ${id} = ${value}` }, sql)));
+  async #askForRow(sql: string, source: string): Promise<SingleRow> {
+    return { ...(await this.#ask(probeOf({ source }, sql))), source };
+  }
+
+  /** Returns nothing if the expression reads no table. */
+  async #askForEachRow(sql: string, source: string): Promise<readonly SingleRow[]> {
+    const [from, ids] = source.split(' ORDER BY ');
+    if (ids === undefined) return [];
+    const answers: SingleRow[] = [];
+    for (const row of (await this.#servers.theirs.ask(`SELECT ${ids}${source} LIMIT ${MAX_SINGLE_ROWS}`)).rows)
+      answers.push(await this.#askForRow(sql, `${from} WHERE (${ids}) = (${row.join(', ')})`));
     return answers;
   }
 

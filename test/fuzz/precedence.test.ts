@@ -16,6 +16,8 @@ test('generated conditions are regrouped as MySQL parses them', () => {
     [condition(condition(a, ' > ', b), ' IN (', c, ')'), '[a > [b IN (c)]]'],
     [condition(condition(a, ' BETWEEN ', b, ' AND ', c), ' IN (', a, ')'), '[a BETWEEN b AND [c IN (a)]]'],
     [condition(a, ' = ', condition(b, ' < ', c)), '[[a = b] < c]'],
+    [piece('number', a, ' & ', condition(b, ' IS NULL')), '[[a & b] IS NULL]'],
+    [piece('number', condition(a, ' = ', b), ' + 0'), '[a = [b + 0]]'],
     [condition(a, ' AND ', condition(b, ' OR ', c)), '[[a AND b] OR c]'],
     [condition(condition('NOT ', a), ' IS NULL'), '[NOT [a IS NULL]]'],
     [condition('NOT ', condition(a, ' AND ', b)), '[[NOT a] AND b]'],

@@ -11,7 +11,9 @@ const COMPARISON_LEVEL = 4;
 const LEVELS = [/^ OR /, /^ XOR /, /^ AND /, undefined, /^ (<=>|[<>=]+|IS) /, /^ (NOT )?(IN|BETWEEN|LIKE|REGEXP) /];
 
 function levelOf(part: string | Piece | undefined): number {
-  if (typeof part !== 'object' || part.kind !== 'condition') return Number.POSITIVE_INFINITY;
+  if (typeof part !== 'object' || ['clause', 'list', 'other'].includes(part.kind)) return Number.POSITIVE_INFINITY;
+  // An operator on values binds more tightly than any of a condition that is its operand.
+  if (part.kind !== 'condition') return part.parts.length > 1 ? LEVELS.length : Number.POSITIVE_INFINITY;
   const [first, operator] = part.parts;
   if (first === 'NOT ') return NOT_LEVEL;
   const isInfix = typeof first === 'object' && typeof operator === 'string';

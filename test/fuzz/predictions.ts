@@ -13,6 +13,7 @@ import {
   fill,
   probeOf,
   type Root,
+  type SingleRow,
   type Subexpression,
   withDescendants,
 } from './evidence.ts';
@@ -123,9 +124,18 @@ export class FormSearch {
       if (!this.#agrees(revision, needsType)) continue;
       for (const [part, template] of forms) this.#forms.set(part, template);
       this.#firstKind ??= kind;
-      this.#remember(one, revision);
+      this.#remember(one, await this.#withSingleRows(revision, textOf(one, this.#forms, this.#forms.get(one))));
       return this.#substitute(one);
     }
+  }
+
+  /** If an explicit form fails too, its first error may hide the one that Shoal meets in another row. */
+  async #withSingleRows(revision: Subexpression, sql: string): Promise<Subexpression> {
+    if (revision.theirs.error === undefined) return revision;
+    const singleRows: SingleRow[] = [];
+    for (const row of revision.singleRows ?? [])
+      singleRows.push({ ...row, theirs: await this.#mysql.ask(probeOf(row, sql)) });
+    return { ...revision, singleRows };
   }
 
   #latest(one: Subexpression): Subexpression {

@@ -54,7 +54,9 @@ function withUnitedCharsets({ template, roots, error = '', rewrite }: AnalyzedSt
     if (!selected.includes(root) || !is('string')(root.expression)) return text;
     const column = selected.filter(({ columnsAfter }) => columnsAfter === root.columnsAfter);
     if (column.some(({ expression }) => is('binary')(expression))) return `CAST(${text} AS BINARY)`;
-    return COLLATION_MIX.test(error) ? inUtf8mb4('utf8mb4_bin')(text) : text;
+    // MySQL may convert latin1 to ascii, which loses characters.
+    const hasAscii = column.some(({ expression }) => expression.sql.includes(' USING ascii'));
+    return COLLATION_MIX.test(error) || hasAscii ? inUtf8mb4('utf8mb4_bin')(text) : text;
   });
   const united = rewrite(undefined, wrapped);
   // In a derived table, MySQL may give a date another character set.
@@ -183,7 +185,7 @@ export const CONVERSION_EXCUSES: readonly Excuse[] = [
   rewriting(
     'overwritten-constant',
     ({ shape, isConstant, operands: [operand] }) =>
-      /^CAST\(\? AS (CHAR|BINARY)/.test(shape) && isConstant && isTemporal(operand),
+      /^CAST\(\? AS (CHAR|BINARY)|^CONV\(/.test(shape) && isConstant && isTemporal(operand),
     ({ template }) => template.replace('{0}', 'CONCAT({0})'),
   ),
   rewriting(
@@ -219,7 +221,7 @@ export const CONVERSION_EXCUSES: readonly Excuse[] = [
   rewriting(
     'number-beyond-bigint',
     ({ shape, operands }) =>
-      /^(HEX|BIN|OCT|MAKETIME|CHAR|BIT_\w+|CONV|INET_NTOA|SPACE|REPEAT|LEFT|RIGHT|[LR]PAD|SUBSTRING\w*|INSERT|LOCATE|ELT|\w+_SET|WEEK|MAKEDATE|PERIOD_ADD)\(| AS (UN)?SIGNED|^~|[&|^]|<<|>>/.test(
+      /^(HEX|BIN|OCT|MAKETIME|CHAR|BIT_\w+|CONV|INET_NTOA|SPACE|REPEAT|LEFT|RIGHT|[LR]PAD|SUBSTRING\w*|INSERT|LOCATE|ELT|\w+_SET|WEEK|MAKEDATE|PERIOD_ADD)\(| AS ((UN)?SIGNED|YEAR)|^~|[&|^]|<<|>>/.test(
         shape,
       ) && operands.some(isBeyondBigint),
     (one) => [

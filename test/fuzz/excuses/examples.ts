@@ -112,6 +112,13 @@ const RESULTS: readonly Example[] = [
   { kind: 'year-zero-in-sum', sql: "SELECT {SUBDATE({DATE'0001-01-01'}, {1})}" },
   { kind: 'zero-in-date', sql: "SELECT {DATE_FORMAT({1000}, '%W')}" },
   { kind: 'member-as-json', sql: "SELECT {{t1.c1}->'$.b'} FROM r1 t1", table: ["c1 ENUM('1')", "'1'"] },
+  {
+    kind: 'union-of-character-sets',
+    sql: "SELECT {CONVERT({'a'} USING ascii)} UNION ALL SELECT {REPLACE({'b'}, {t1.c1}, {t1.c2})} FROM r1 t1",
+    table: ['c1 CHAR(1), c2 CHAR(1)', "'b', 'ß'"],
+    collation: LATIN1,
+  },
+  { kind: 'unreported-conversion', sql: 'SELECT {{CONV({730485}, 10, 2)} | {0}}' },
   { kind: 'insert-after-last-character', sql: "SELECT {INSERT({'Zoë'}, 4, 0, {'a'})}" },
   { kind: 'condition-before-member-of', sql: 'SELECT {{1} MEMBER OF({{1} = {1}})}' },
   {

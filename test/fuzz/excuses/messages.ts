@@ -201,6 +201,8 @@ export const MESSAGE_RULES: readonly MessageRule[] = [
     covers: (message, side, found) => {
       if (message === "1292 Truncated incorrect DECIMAL value: ''" && counterparts(side, found).includes(NO_DECIMAL))
         return true;
+      if (side === 'ours' && message.startsWith('1105 Cast to signed converted '))
+        return found.subexpressions.some((one) => isNumber(one) && one.operands.filter(isText).some(reaches(2 ** 63)));
       if (side === 'ours') return isTrueConversion(message, found) || isTrueJsonConversion(message, found);
       if (message === NO_DECIMAL) return found.subexpressions.some(({ operands }) => operands.some(isText));
       const conversion = failedConversion(message);

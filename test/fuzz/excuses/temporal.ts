@@ -44,6 +44,9 @@ export function mixesTemporal(operands: readonly Subexpression[]): boolean {
   return typed.some(isTemporal) && new Set(typed.map(familyOf)).size > 1;
 }
 
+const asDateText = (text: string): string =>
+  `IF(${text} IS NULL, NULL, IFNULL(DATE_FORMAT(${text}, '%Y-%m-%d %T.%f'), '0000-00-00 00:00:00.000000'))`;
+
 /** The operands are brought to one of the types among them. */
 function commonTypeForms(one: Subexpression): readonly string[] {
   const operands = [...comparedOf(one), ...choicesOf(one)];
@@ -61,6 +64,8 @@ function commonTypeForms(one: Subexpression): readonly string[] {
     ...(operands.some(is('time')) ? [all((text) => `IFNULL(CONCAT(CAST(${text} AS TIME(6))), ${text})`)] : []),
     ...(operands.some(isNumber) ? [all((text) => `(${text} + 0)`)] : []),
     all((text) => `CONCAT(${text})`),
+    // Unlike CAST, this keeps a date with a zero month or day.
+    ...(operands.some(is('date')) && operands.some(isNumber) ? [all(asDateText)] : []),
   ];
 }
 
@@ -155,17 +160,19 @@ export const TEMPORAL_EXCUSES: readonly Excuse[] = [
     'date-string-as-time',
     ({ shape, operands }) => shape.startsWith('TIMEDIFF(') && operands.some(is('date')) && operands.some(isNumber),
     (one) =>
-      wrapOperands(
-        one,
-        (operand) => isNumber(operand) || operand.type === 'DATE',
-        (text) => `CAST(${text} AS DATETIME)`,
+      [0, 6].map((digits) =>
+        wrapOperands(
+          one,
+          (operand) => isNumber(operand) || operand.type === 'DATE',
+          (text) => `CAST(${text} AS DATETIME(${digits}))`,
+        ),
       ),
   ),
   rewriting(
     'date-string-as-time',
     ({ shape, operands: [start] }) =>
       /^(ADDTIME|SUBTIME|TIMEDIFF)\(/.test(shape) && is('string')(start) && hasValue(new RegExp(LIKE_DATE))(start),
-    ({ template }) => `IF({0} REGEXP '${LIKE_DATE}' AND YEAR({0}) IS NULL, NULL, ${template})`,
+    ({ template }) => template.replace('{0}', `IF({0} REGEXP '${LIKE_DATE}', DATE_FORMAT({0}, '%Y-%m-%d %T.%f'), {0})`),
   ),
   rewriting(
     'date-as-added-time',
@@ -187,6 +194,7 @@ export const TEMPORAL_EXCUSES: readonly Excuse[] = [
         : [
             (text: string) => `CONCAT(LPAD(${text}, 4, '0'), '-01-01')`,
             (text: string) => `CONCAT(LPAD(${text}, 4, '0'), '-01-01 00:00:00')`,
+            (text: string) => `CAST(CONCAT(LPAD(${text}, 4, '0'), '-01-01') AS DATETIME)`,
             (text: string) => `IF(${text} IS NULL, NULL, TIME'00:00:00')`,
           ]
       ).map((wrap) => wrapOperands(one, is('year'), wrap)),
