@@ -391,7 +391,11 @@ export class SqlPlanner implements StatementPlanner {
     const engines = readEnginesOf(request);
     const copies = this.#columnar;
     const available = { isReady: (tableId: number) => copies?.isReady(tableId) === true };
-    const overColumns = (): PlanEnvironment => ({ ...environment, pushDown: undefined, isColumnar: environment.hasColumns });
+    const overColumns = (): PlanEnvironment => ({
+      ...environment,
+      pushDown: undefined,
+      isColumnar: environment.hasColumns,
+    });
     if (engines.columns && !engines.rows) {
       const plan = yield* prepareQueryYielding(query, { ...overColumns(), readsOnlyColumns: true });
       requireColumnarPlan(plan, available);
