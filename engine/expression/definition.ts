@@ -43,7 +43,7 @@ export interface ResolveOptions {
   readonly database: string | null;
   /** Absent for expressions outside a statement. */
   readonly strings?: StringChecks;
-  /** Returns the value of a computation over numeric literals, for result types that depend on it. */
+  /** Returns the value of a computation over literals, for result types that depend on it. */
   readonly evaluateNumber?: (expression: Expression) => Datum | undefined;
 }
 

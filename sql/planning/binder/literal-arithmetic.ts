@@ -1,17 +1,19 @@
-/** Evaluates computations over numeric literals while a statement is bound, because some result types depend on them. */
+/** Evaluates computations over literals while a statement is bound, because some result types depend on them. */
 
 import { type Datum, type Expression, evaluateIfWarningFree, functionTraits } from '../../../engine/index.ts';
 import { PLAIN_EVALUATION } from '../../statement/sessionless-evaluation.ts';
 
-const NUMERIC_CLASSES: ReadonlySet<string> = new Set(['int', 'decimal', 'real', 'null']);
+/** Computing a string or a document could take long. */
+const SMALL_CLASSES: ReadonlySet<string> = new Set(['int', 'decimal', 'real', 'null', 'datetime', 'time']);
 
-function isOverNumericLiterals(expression: Expression): boolean {
-  if (!NUMERIC_CLASSES.has(expression.type.class)) return false;
+function isOverLiterals(expression: Expression): boolean {
   if (expression.kind !== 'call') return expression.kind === 'constant';
-  return functionTraits(expression.name).volatility === 'immutable' && expression.args.every(isOverNumericLiterals);
+  const { volatility, duration } = functionTraits(expression.name);
+  const isCheap = duration === 'short' && (SMALL_CLASSES.has(expression.type.class) || expression.name === 'cast');
+  return isCheap && volatility === 'immutable' && expression.args.every(isOverLiterals);
 }
 
 /** Returns undefined if the expression has other operands, or if it warns or fails. */
 export function evaluateNumber(expression: Expression): Datum | undefined {
-  return isOverNumericLiterals(expression) ? evaluateIfWarningFree(expression, PLAIN_EVALUATION) : undefined;
+  return isOverLiterals(expression) ? evaluateIfWarningFree(expression, PLAIN_EVALUATION) : undefined;
 }
