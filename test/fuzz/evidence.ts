@@ -29,7 +29,7 @@ export interface Subexpression extends Composite {
   readonly theirs: Answer;
   /**
    * If it fails, the answers for each row alone, since the first error hides those of later rows. If a
-   * table is empty, the answer for a row of NULLs, which shows the errors that do not depend on a row.
+   * table is empty or the statement has an outer join, the answer for a row of NULLs.
    */
   readonly singleRows?: readonly SingleRow[];
 }
@@ -129,12 +129,14 @@ class Analyzer {
   readonly #servers: Servers;
   readonly #definitions: ReadonlyMap<string, string>;
   readonly #aliases: ReadonlyMap<string, string>;
+  readonly #hasOuterJoin: boolean;
   readonly found = new Map<string, Subexpression>();
 
   constructor(servers: Servers, statement: Piece, definitions: ReadonlyMap<string, string>) {
     this.#servers = servers;
     this.#definitions = definitions;
     this.#aliases = aliasesIn(print(statement));
+    this.#hasOuterJoin = / (LEFT|RIGHT) JOIN /.test(print(statement));
   }
 
   async split(piece: Piece): Promise<Composite> {
@@ -173,6 +175,8 @@ class Analyzer {
     const isOnlyTheirs = theirs.error !== undefined && ours.error === undefined && ours.rows.length === 0;
     if (hasNoRows && (theirs.error === undefined || isOnlyTheirs))
       singleRows = [await this.#askForRow(sql, withNullRow(source))];
+    else if (this.#hasOuterJoin && source !== '' && composite.operands.length > 0)
+      singleRows = [...singleRows, await this.#askForRow(sql, withNullRow(source))];
     const [type = 'UNKNOWN'] = [theirs, ours, ...singleRows.map((row) => row.theirs)].flatMap(({ types }) => types);
     const [, alias, column] = /^(\w+)\.([a-z][\w\p{L}]*)$/u.exec(sql) ?? [];
     const declared = alias && column && declaredType(this.#definitions.get(this.#tableOf(alias)) ?? '', column);

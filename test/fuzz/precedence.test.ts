@@ -18,6 +18,7 @@ test('generated conditions are regrouped as MySQL parses them', () => {
     [condition(a, ' = ', condition(b, ' < ', c)), '[[a = b] < c]'],
     [piece('number', a, ' & ', condition(b, ' IS NULL')), '[[a & b] IS NULL]'],
     [piece('number', condition(a, ' = ', b), ' + 0'), '[a = [b + 0]]'],
+    [condition(condition('1 = 1'), ' IN (', c, ')'), '[1 = [1 IN (c)]]'],
     [condition(a, ' AND ', condition(b, ' OR ', c)), '[[a AND b] OR c]'],
     [condition(condition('NOT ', a), ' IS NULL'), '[NOT [a IS NULL]]'],
     [condition('NOT ', condition(a, ' AND ', b)), '[[NOT a] AND b]'],

@@ -68,10 +68,10 @@ function partialSums(values: readonly number[]): ReadonlySet<string> {
  * the other values. A variance of huge values loses its last digits.
  */
 function orderOfSumNormalizer(parts: readonly Subexpression[]): Normalize | undefined {
-  const operandsOf = (pattern: RegExp): readonly Subexpression[] =>
-    parts.flatMap(({ shape, operands }) => (pattern.test(shape) ? operands.filter(reaches(HUGE)) : []));
-  if (operandsOf(/^(STD|VAR_SAMP)\(/).length > 0) return (value) => Number(value).toPrecision(9);
-  const values = operandsOf(/^SUM\(/)
+  const operandsOf = (pattern: RegExp, least: number): readonly Subexpression[] =>
+    parts.flatMap(({ shape, operands }) => (pattern.test(shape) ? operands.filter(reaches(least)) : []));
+  if (operandsOf(/^(STD|VAR_SAMP)\(/, Math.sqrt(HUGE)).length > 0) return (value) => Number(value).toPrecision(9);
+  const values = operandsOf(/^SUM\(/, HUGE)
     .filter(hasType(/^(FLOAT|DOUBLE)/))
     .flatMap(({ theirs }) => theirs.rows.map(([value]) => Number(value)));
   if (!values.some((value) => value >= HUGE && values.includes(-value))) return undefined;
