@@ -22,7 +22,8 @@ export function assignBit(from: FieldType): Assignment {
     const isBelowZero = from.class === 'decimal' && (value as Decimal).sign < 0;
     if (bits >> BigInt(length) === 0n && !isBelowZero) return canonicalInt(bits);
     const { name } = site.column;
-    const error = site.context.sqlMode.strict && !isBelowZero ? sqlErrors.dataTooLong : sqlErrors.warnDataOutOfRange;
+    const isUnsigned = from.class !== 'decimal' || (!isBelowZero && bits >> 64n === 0n);
+    const error = site.context.sqlMode.strict && isUnsigned ? sqlErrors.dataTooLong : sqlErrors.warnDataOutOfRange;
     throwOrWarn(site, error(name, site.row));
     return isBelowZero ? 0 : canonicalInt((1n << BigInt(length)) - 1n);
   };

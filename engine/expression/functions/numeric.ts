@@ -359,6 +359,13 @@ function withDigitStringArgument(definition: FunctionDefinition): FunctionDefini
   };
 }
 
+/** Like `convertRadix`, and reports a string that has no digits. */
+function convertDigits(context: EvaluationContext, text: string, from: number, to: number): string | null {
+  const answer = convertRadix(context, text, from, to);
+  if (answer === '0' && !/^\s*[+-]?0/.test(text)) reportTruncated(context, 'DECIMAL', text);
+  return answer;
+}
+
 function defineRadixFunction(name: string, base: number): FunctionDefinition {
   return scalar({
     name,
@@ -366,7 +373,7 @@ function defineRadixFunction(name: string, base: number): FunctionDefinition {
     args: ['text'],
     isCoercible: true,
     result: ({ options }) => stringType(65, options.collationConnection),
-    evaluate: (context, text) => convertRadix(context, text, 10, base),
+    evaluate: (context, text) => convertDigits(context, text, 10, base),
   });
 }
 
@@ -376,11 +383,7 @@ const conv = scalar({
   traits: IMMUTABLE,
   args: ['text', 'int', 'int'],
   result: ({ options }) => stringType(65, options.collationConnection),
-  evaluate: (context, text, from, to) => {
-    const answer = convertRadix(context, text, Number(from), Number(to));
-    if (answer === '0' && !/^\s*[+-]?0/.test(text)) reportTruncated(context, 'DECIMAL', text);
-    return answer;
-  },
+  evaluate: (context, text, from, to) => convertDigits(context, text, Number(from), Number(to)),
 });
 
 const CRC_TABLE = Uint32Array.from({ length: 256 }, (_, index) => {

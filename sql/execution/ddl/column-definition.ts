@@ -3,6 +3,7 @@
 import type { ColumnId } from '../../../base/index.ts';
 import {
   type Collation,
+  type ColumnAssigner,
   type ColumnDefault,
   type ColumnInfo,
   columnAssigner,
@@ -211,7 +212,11 @@ export function defaultValue(context: DdlContext, name: string, type: FieldType,
     if (type.class === 'time' && typeof datum === 'string' && datum.trim() === '') throw sqlErrors.invalidDefault(name);
     const strict = strictForDefault(context.statement.evaluation, type);
     if (type.class === 'enum' || type.class === 'set') rejectNumericEnumDefault(name, type, datum);
-    const stored = columnAssigner(bound.type, { name, type })(strict, datum, 1);
+    const isHexLiteral = bound.kind === 'constant' && bound.isHexLiteral === true;
+    const assign = columnAssigner(bound.type, { name, type }, { isHexLiteral });
+    const stored = context.statement.evaluation.sqlMode.strict
+      ? assign(strict, datum, 1)
+      : lenientDefault(strict, assign, datum, { name, type });
     // Only a date with a zero part may become the zero TIMESTAMP. Earlier versions have logged others too.
     if (
       type.name === 'timestamp' &&
@@ -221,7 +226,8 @@ export function defaultValue(context: DdlContext, name: string, type: FieldType,
     ) {
       const wider = { ...type, name: 'datetime' } as const;
       const given = columnAssigner(bound.type, { name, type: wider })(strictForDefault(strict, wider), datum, 1);
-      if (given instanceof DateTime && !given.hasZeroPart) throw sqlErrors.invalidDefault(name);
+      if (given instanceof DateTime && !(typeof datum === 'string' ? given.hasZeroPart : given.isZero))
+        throw sqlErrors.invalidDefault(name);
     }
     if (type.name !== 'timestamp' || !(stored instanceof DateTime) || stored.hasZeroPart)
       return { kind: 'value', value: stored };
@@ -248,10 +254,29 @@ function strictForDefault(evaluation: EvaluationContext, type: FieldType): Evalu
   return deriveEvaluation(evaluation, { sqlMode, statementKind: 'insert', ignoreErrors: false });
 }
 
+const OUT_OF_RANGE = 1264;
+
+/** Converts a default without strict mode. It still has to fit, but a DECIMAL or TIME ignores the rest of a string. */
+function lenientDefault(
+  strict: EvaluationContext,
+  assign: ColumnAssigner,
+  datum: Datum,
+  { name, type }: Pick<ColumnInfo, 'name' | 'type'>,
+): Datum {
+  const lenient = deriveEvaluation(strict, { sqlMode: { ...strict.sqlMode, strict: false } });
+  const mayBeCut =
+    typeof datum === 'string' && (type.class === 'decimal' || (type.class === 'time' && /^\s*-?\d/.test(datum)));
+  const hear = (errno: number): void => {
+    if (mayBeCut && errno === OUT_OF_RANGE) throw sqlErrors.invalidDefault(name);
+  };
+  assign(deriveEvaluation(mayBeCut ? lenient : strict, { hear }), datum, 1);
+  return assign(lenient, datum, 1);
+}
+
 /** Rejects a member number as the default of an ENUM or SET. The default must be given by name. */
 function rejectNumericEnumDefault(name: string, { elements = [] }: FieldType, value: Datum): void {
-  const text = String(value);
-  if (/^\d+$/.test(text) && !elements.includes(text)) throw sqlErrors.invalidDefault(name);
+  const text = String(value instanceof Uint8Array ? Buffer.from(value) : value);
+  if (/^-?[\d.]+$/.test(text) && !elements.includes(text)) throw sqlErrors.invalidDefault(name);
 }
 
 function currentTimestampDefault(name: string, type: FieldType, value: ast.FunctionCall): ColumnDefault {

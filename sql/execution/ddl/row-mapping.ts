@@ -154,6 +154,8 @@ function withTruncationError(assign: ColumnAssigner, { name }: ColumnInfo): Colu
 
 function convertingAssigner(from: FieldType, column: ColumnInfo): ColumnAssigner {
   const { type: to } = column;
+  // A BIT value is refused as a binary string.
+  if (from.name === 'bit' && to.class === 'json') return columnAssigner(fieldTypes.longblob(), column);
   if (
     (to.name === 'bit' && from.class !== 'int' && from.class !== 'decimal') ||
     (to.name === 'year' && from.class === 'real') ||
