@@ -2,7 +2,7 @@
 
 import { declaredType } from '../evidence.ts';
 import type { Case, Excuse } from './excuse.ts';
-import { counterparts, type MessageRule } from './messages.ts';
+import { counterparts, isSilentZeroTime, type MessageRule } from './messages.ts';
 import { numberOf } from './wording.ts';
 
 function isAlteration({ sql }: Case): boolean {
@@ -32,24 +32,17 @@ export const ALTERATION_RULES: readonly MessageRule[] = [
   },
   {
     kind: 'alter-first-of-two-errors',
-    // MySQL passes over a time with an exponent, and fails at a later row.
+    // MySQL passes over some invalid times, and fails at a later row.
     covers: (_message, side, found) => {
       const pattern = /^1292 Incorrect time value: '(.*)' for column '(.+)' at row (\d+)$/s;
       const [own, other] = [pattern.exec(found.ours), pattern.exec(found.theirs)];
       if (side === 'ours' || own === null || other === null || !isAlteration(found)) return false;
-      return /\de/i.test(own[1]!) && own[2] === other[2] && Number(own[3]) < Number(other[3]);
+      return isSilentZeroTime(own[1]!) && own[2] === other[2] && Number(own[3]) < Number(other[3]);
     },
   },
   {
     kind: 'alter-duplicate-index-warning',
     covers: (message, side, { sql }) => side === 'theirs' && sql.includes('DROP COLUMN') && numberOf(message) === 1831,
-  },
-  {
-    kind: 'alter-time-dropped-note',
-    covers: (_message, _side, { sql, ours, theirs }) => {
-      const [, value, place] = /^Note 1292 Incorrect date value: '(.*)'( for column .*)$/.exec(ours) ?? [];
-      return sql.includes(` DEFAULT '${value}'`) && theirs === `Note 1265 Data truncated${place}`;
-    },
   },
   {
     kind: 'alter-prefix-of-number',

@@ -609,6 +609,12 @@ const ALTERATIONS: readonly Example[] = [
     table: ['g INT AS (id * 2) VIRTUAL', 'DEFAULT'],
   },
   {
+    kind: 'exponent-as-time',
+    sql: 'ALTER TABLE r1 MODIFY c1 TIME NULL',
+    table: ['c1 TEXT', "'e3b0'", "'4294967296'"],
+    conditions: LENIENT,
+  },
+  {
     kind: 'alter-first-of-two-errors',
     sql: 'ALTER TABLE r1 MODIFY c1 TIME NULL',
     table: ['c1 TEXT', "'1e2'", "'zebra'"],
@@ -658,12 +664,6 @@ const ALTERATIONS: readonly Example[] = [
     kind: 'alter-duplicate-index-warning',
     sql: 'ALTER TABLE r1 DROP COLUMN c2, ADD KEY k1 (c1)',
     table: ['c1 INT, c2 INT, KEY k0 (c1, c2)', '1, 1'],
-  },
-  {
-    kind: 'alter-time-dropped-note',
-    sql: "ALTER TABLE r1 ADD COLUMN n1 DATE NULL DEFAULT '2000-01-01 10:11:12'",
-    table: ['c1 INT', '1'],
-    conditions: LENIENT,
   },
   { kind: 'alter-prefix-of-number', sql: 'ALTER TABLE r1 ADD KEY k1 (c1(2))', table: ['c1 SMALLINT', '1'] },
   {

@@ -82,7 +82,7 @@ function convertsTo(target: string, one: Subexpression): boolean {
   if (COMPARING.test(shape)) return !operands.every(isText);
   return isNumber(one)
     ? !STRING_FUNCTIONS.test(shape)
-    : /^(IF\(|CASE WHEN|SEC_TO_TIME\(|(MAKE|ADD|SUB)DATE\(|MAKETIME\(|TIMESTAMPADD\(|FORMAT\()|INTERVAL \? /.test(
+    : /^(IF\(|CASE WHEN|SEC_TO_TIME\(|(MAKE|ADD|SUB)DATE\(|MAKETIME\(|TIMESTAMPADD\(|FORMAT\(|SUBSTRING|LEFT\(|RIGHT\(|[LR]PAD\(|REPEAT\(|INSERT\()|INTERVAL \? /.test(
         shape,
       );
 }
@@ -143,6 +143,12 @@ export function isRefusalAsWarning(line: string, refusals: readonly string[]): b
   const isAlike = (error: string): boolean =>
     error === reason || [error, reason].every((one) => /^12(67|70|71) /.test(one));
   return reason !== message && refusals.some(isAlike);
+}
+
+/** MySQL stores zero without a message for a string with an exponent, or with a number beyond 32 bits that is no date. */
+export function isSilentZeroTime(value: string): boolean {
+  const numbers = /^ *-?([\d: ]+)/.exec(value)?.[1]?.split(/[: ]/) ?? [];
+  return /^ *-?[\d:.]*e[+-]?\d/i.test(value) || numbers.some((number) => Number(number) >= 2 ** 32);
 }
 
 export const MESSAGE_RULES: readonly MessageRule[] = [
@@ -219,9 +225,7 @@ export const MESSAGE_RULES: readonly MessageRule[] = [
       if (conversion !== undefined && found.subexpressions.some((one) => valuesOf(one).some(isCut))) return true;
       // Shoal has to report a conversion that it cannot avoid.
       const isAvoidable = (one: Subexpression): boolean =>
-        one.operands.length > 1 ||
-        /^(OCT|BIN)\(/.test(one.shape) ||
-        one.operands.some((operand) => !isText(operand) || operand.operands.length > 0);
+        one.operands.length > 1 || one.operands.some((operand) => !isText(operand) || operand.operands.length > 0);
       if (conversion === undefined || (!isInvalid(conversion) && !/^-?\d{17}/.test(conversion.value))) return false;
       const raising = found.subexpressions.filter(
         (one) => raises(one.theirs, message) && !one.operands.some(({ theirs }) => raises(theirs, message)),
@@ -233,8 +237,9 @@ export const MESSAGE_RULES: readonly MessageRule[] = [
     kind: 'exponent-as-time',
     covers: (message, side, { tables, sql, roots = [], rowsBefore = [] }) => {
       const [, quoted, column = ''] =
-        /^(?:1264 Out of range value|1292 Incorrect time value: '(.*)') for column '(.+)' at row \d+$/.exec(message) ??
-        [];
+        /^(?:1264 Out of range value|1265 Data truncated|1292 Incorrect time value: '(.*)') for column '(.+)' at row \d+$/.exec(
+          message,
+        ) ?? [];
       const isAltered = new RegExp(`^ALTER .* ${column} TIME\\b`).test(sql);
       const stored = isAltered
         ? rowsBefore.flat()
@@ -243,7 +248,7 @@ export const MESSAGE_RULES: readonly MessageRule[] = [
         side === 'ours' &&
         column !== '' &&
         (isAltered || /^TIME\b/.test(declaredType(tables, column) ?? '')) &&
-        stored.some((value) => /^ *-?[\d:.]+e[+-]?\d/i.test(value ?? '') && (quoted ?? value) === value)
+        stored.some((value) => isSilentZeroTime(value ?? '') && (quoted ?? value) === value)
       );
     },
   },
