@@ -29,8 +29,7 @@ import { type FunctionTraits, IMMUTABLE } from './function-traits.ts';
 export interface ResolveOptions {
   /** collation_connection: the collation of strings made from numbers, dates and literals. */
   readonly collationConnection: Collation;
-  readonly sqlMode: Pick<SqlMode, 'noUnsignedSubtraction'> &
-    Partial<Pick<SqlMode, 'allowInvalidDates' | 'noZeroInDate'>>;
+  readonly sqlMode: Pick<SqlMode, 'noUnsignedSubtraction'> & Partial<Pick<SqlMode, 'allowInvalidDates'>>;
   /** div_precision_increment, usually 4. */
   readonly divPrecisionIncrement: number;
   /** group_concat_max_len in characters. The default is 1024. */

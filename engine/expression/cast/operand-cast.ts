@@ -223,13 +223,18 @@ function comparableDateOfNumber(number: number, isDate: boolean): DateTime {
   return new DateTime(DateTime.of(year, Math.min(month, 12), Math.min(day, 31)).date, MICROS_PER_DAY);
 }
 
+/** Under NO_ZERO_IN_DATE, a number such as 100000 is not read as 2010-00-00. */
+function comparedDateOf({ sqlMode }: EvaluationContext, number: number): DateTime | undefined {
+  return dateTimeFromNumber(number, { ...lenientDatesIn(sqlMode), zeroInDate: !sqlMode.noZeroInDate })?.value;
+}
+
 /**
  * Converts a decimal exactly, because a double cannot hold a date, a time and six fraction digits. Returns undefined
  * for an invalid date.
  */
 function exactDateTime(context: EvaluationContext, value: Decimal): DateTime | undefined {
   const { whole, micros } = splitSecondsFraction(context, value);
-  const date = whole === 0 ? undefined : dateTimeFromNumber(whole, lenientDatesIn(context.sqlMode))?.value;
+  const date = whole === 0 ? undefined : comparedDateOf(context, whole);
   return date === undefined || micros === 0 ? date : date.plus(0, micros);
 }
 
@@ -243,8 +248,7 @@ function defineNumberToDateCast(name: string, isDate: boolean): FunctionDefiniti
       const number = toReal(context, value) as number;
       if (number === 0) return DateTime.zero;
       const whole = Math.trunc(number);
-      const date =
-        dateTimeFromNumber(whole, lenientDatesIn(context.sqlMode))?.value ?? comparableDateOfNumber(number, isDate);
+      const date = comparedDateOf(context, whole) ?? comparableDateOfNumber(number, isDate);
       return number === whole ? date : date.withMicros(date.micros + fractionMicros(context, number, whole));
     };
   });

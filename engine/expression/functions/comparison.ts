@@ -221,15 +221,7 @@ function castToComparableTypes(
   }
   const required = strict ? lenientDatesIn(options.sqlMode) : undefined;
   const meeting = besideYear ? 'year' : comparisonTypeOf(left, right, required);
-  const isRefused =
-    meeting === 'datetime' && options.sqlMode.noZeroInDate === true && args.some(isNumberWithZeroInDate);
-  return castOperandsTo(isRefused ? 'real' : meeting, args, operation, options, strict);
-}
-
-/** Returns true for a literal such as 100000, which as a date is 2010-00-00. */
-function isNumberWithZeroInDate(expression: Expression): boolean {
-  if (expression.kind !== 'constant' || !isNumeric(expression.type.class) || expression.value === null) return false;
-  return dateTimeFromNumber(Math.trunc(Number(String(expression.value))), LENIENT_DATES)?.value.hasZeroPart === true;
+  return castOperandsTo(meeting, args, operation, options, strict);
 }
 
 function isConvertibleToYear(expression: Expression): boolean {
