@@ -119,6 +119,16 @@ const RESULTS: readonly Example[] = [
     collation: LATIN1,
   },
   { kind: 'unreported-conversion', sql: 'SELECT {{CONV({730485}, 10, 2)} | {0}}' },
+  {
+    kind: 'mixed-in-list',
+    sql: "SELECT {{CAST({TIME'10:20:30'} AS TIME(2))} IN ({TIME'10:20:30'}, {TIME'01:02:03'})}",
+  },
+  {
+    kind: 'skipped-error',
+    sql: 'DELETE FROM r1 WHERE {{1} BETWEEN {100} AND {{r1.c1} + 0}} ORDER BY id',
+    table: ['c1 VARCHAR(5)', "'n1'"],
+    collation: UTF16,
+  },
   { kind: 'insert-after-last-character', sql: "SELECT {INSERT({'Zoë'}, 4, 0, {'a'})}" },
   { kind: 'condition-before-member-of', sql: 'SELECT {{1} MEMBER OF({{1} = {1}})}' },
   {

@@ -213,7 +213,7 @@ export const MESSAGE_RULES: readonly MessageRule[] = [
       if (message === NO_DECIMAL) return found.subexpressions.some(({ operands }) => operands.some(isText));
       const conversion = failedConversion(message);
       // This is the zero date, or the largest DOUBLE without its exponent.
-      if (/ value: '(0000-00-00[ 0:.]*|-?1\.797693134862315\d)'$/.test(message)) return true;
+      if (/ value: '(0000-00-00[ 0:.]*|00:00:00|-?1\.797693134862315\d)'$/.test(message)) return true;
       const isZero = (one: Subexpression): boolean => isNumber(one) && valuesOf(one).some((own) => Number(own) === 0);
       const readsZero = (one: Subexpression): boolean => convertsTo('date', one) && one.operands.some(isZero);
       if (/^1292 Incorrect datetime value: '0(\.0+)?'$/.test(message) && found.subexpressions.some(readsZero))

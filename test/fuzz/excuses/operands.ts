@@ -163,7 +163,9 @@ export const OPERAND_EXCUSES: readonly Excuse[] = [
   ),
   rewriting(
     'mixed-in-list',
-    (one) => /^\? (NOT )?IN \(\?/.test(one.shape) && new Set(one.operands.map(({ type }) => type)).size > 1,
+    (one) =>
+      /^\? (NOT )?IN \(\?/.test(one.shape) &&
+      (new Set(one.operands.map(({ type }) => type)).size > 1 || one.operands.every(is('time'))),
     asComparisons,
   ),
   rewriting(

@@ -16,7 +16,7 @@ import {
   wrapOperands,
 } from './subexpressions.ts';
 import { withHint } from './temporal.ts';
-import { numberOf, raises } from './wording.ts';
+import { messagesOf, numberOf, raises } from './wording.ts';
 
 /** Errors about a value, which only come up if an expression is evaluated for it. */
 export const DATA_ERRORS: ReadonlySet<number> = new Set([
@@ -36,13 +36,16 @@ function mayBeDecidedEarly(condition: Subexpression): boolean {
 
 /** Returns the innermost subexpressions that raise the error on both servers, unless the statement has to evaluate one. */
 function avoidableFailures(
-  { subexpressions, roots, template }: AnalyzedStatement,
+  { subexpressions, roots, template, tables }: AnalyzedStatement,
   error: string,
 ): readonly Subexpression[] {
   // MySQL converts a computed constant before it reads any row.
   const isUnconvertible = (ours: Answer, theirs: Answer): boolean =>
     ours.error?.startsWith('3854 ') === true && theirs.error === error && /^12(67|70) /.test(error);
+  // MySQL prints a utf16 value only up to its first zero byte.
+  const isGarbled = /COLLATE[ =]utf16_/.test(tables) && error.endsWith(" value: ''");
   const failsOnBoth = ({ ours, theirs }: Answers): boolean =>
+    (isGarbled && raises(theirs, error) && messagesOf(ours).some((own) => own.startsWith(error.slice(0, -1)))) ||
     // What is an error in a strict write is a warning in the query that evaluates the subexpression.
     [ours, theirs].every((answer) => numberOf(answer.error ?? '') === numberOf(error) || raises(answer, error)) ||
     isUnconvertible(ours, theirs);
