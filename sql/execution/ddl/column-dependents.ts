@@ -2,6 +2,7 @@
 
 import { type ColumnInfo, sqlErrors, type TableInfo } from '../../../engine/index.ts';
 import { type Expression, nodesOfKind, parseExpression } from '../../../parser/index.ts';
+import { sortedByName } from './constraint-names.ts';
 
 /** Returns the lower-case names of the columns that an expression references. */
 export function referencedColumnNames(expression: Expression): ReadonlySet<string> {
@@ -19,7 +20,7 @@ export function columnNamesIn(text: string): ReadonlySet<string> {
  */
 export function checkNoDependents(table: TableInfo, column: ColumnInfo, isDropped: boolean): void {
   const name = column.name.toLowerCase();
-  for (const check of table.checks) {
+  for (const check of sortedByName(table.checks)) {
     const needed = columnNamesIn(check.text);
     if (!needed.has(name) || (isDropped && needed.size === 1)) continue;
     throw sqlErrors.dependentByCheckConstraint(check.name, column.name);
