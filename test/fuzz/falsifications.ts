@@ -31,7 +31,10 @@ function falsifiedResults(ours: Answer, theirs: Answer): readonly Falsification[
         : [{ name: 'NULL', answer: { ...ours, rows: withValue(rows, last, column, null) } }]),
     ]),
     { name: 'a lost row', answer: { ...ours, rows: rows.slice(0, -1) } },
-    { name: 'an extra row', answer: { ...ours, rows: [...rows, rows[last] ?? ours.columns.map(() => '424242')] } },
+    {
+      name: 'an extra row',
+      answer: { ...ours, rows: [...rows, rows[last] ?? (theirs.rows[0] ?? ours.columns).map(() => '424242')] },
+    },
     ...(outcome === undefined
       ? []
       : [{ name: 'a wrong count', answer: { ...ours, outcome: outcome.replace(/\d+/, '424242') } }]),

@@ -72,6 +72,18 @@ export const ALTERATION_EXCUSES: readonly Excuse[] = [
   { kind: 'alter-empty-text-default' },
   { kind: 'alter-member-in-key' },
   {
+    kind: 'alter-null-timestamp',
+    holds: ({ sql, tables, ours, theirs, rowsBefore = [] }) => {
+      const [, column = ''] = /(?:MODIFY|CHANGE) (\S+)(?: \S+)? TIMESTAMP NOT NULL/.exec(sql) ?? [];
+      const columns = [...tables.matchAll(/[(,] [`"](\S+)[`"] ([a-z]+)/g)];
+      const position = columns.findIndex(([, name, type]) => name === column && type === 'timestamp');
+      const isChecked = ([, name, type]: RegExpExecArray): boolean =>
+        /^(datetime|time)/.test(type!) && new RegExp(` CHECK .*[\`"]${name}[\`"]`).test(tables);
+      const hasNull = rowsBefore.some((row) => row[position] === null);
+      return ours === '1138 Invalid use of NULL value' && theirs === 'no error' && hasNull && columns.some(isChecked);
+    },
+  },
+  {
     kind: 'alter-row-count',
     holds: (found) => {
       const { aspect, ours, theirs } = found;

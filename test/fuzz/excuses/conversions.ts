@@ -85,7 +85,9 @@ export function asUtf16Member(value: string, type: string): string {
   const text = `CONVERT(${value} USING utf16)`;
   const significant = type.startsWith('ENUM') ? `RTRIM(${text})` : text;
   const isNoMember = `${text} NOT IN ${type.replace(/^\w+/, '')}`;
-  return `IF(${significant} REGEXP '^[ +-]*[0-9]*[^0-9]$' AND ${isNoMember}, CONCAT(${text}, '..'), ${text})`;
+  // The length limit for the number of an ENUM member counts bytes, so leading zeros have to go.
+  const short = type.startsWith('ENUM') ? `IF(${text} REGEXP '^0{2,4}[0-9]$', RIGHT(${text}, 1), ${text})` : text;
+  return `IF(${significant} REGEXP '^[ +-]*[0-9]*[^0-9]$' AND ${isNoMember}, CONCAT(${text}, '..'), ${short})`;
 }
 
 /** Returns the column in which an INSERT or UPDATE stores the operand that follows `before`. */

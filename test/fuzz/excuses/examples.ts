@@ -625,6 +625,18 @@ const ALTERATIONS: readonly Example[] = [
     conditions: LENIENT,
   },
   {
+    kind: 'alter-null-timestamp',
+    sql: 'ALTER TABLE r1 MODIFY c1 TIMESTAMP NOT NULL',
+    table: ['c1 TIMESTAMP NULL, c2 DATETIME, CONSTRAINT r1_h1 CHECK (c2 IS NOT NULL OR id > 0)', 'NULL, NULL'],
+  },
+  {
+    kind: 'alter-as-insert',
+    sql: "ALTER TABLE r1 MODIFY c1 ENUM('a','b') NULL",
+    table: ['c1 YEAR', '0'],
+    conditions: LENIENT,
+    collation: UTF16,
+  },
+  {
     kind: 'alter-first-of-two-errors',
     sql: 'ALTER TABLE r1 MODIFY c1 TIME NULL',
     table: ['c1 TEXT', "'1e2'", "'zebra'"],
