@@ -208,9 +208,8 @@ export const CONVERSION_EXCUSES: readonly Excuse[] = [
           if (clause !== 'values' || !isText(expression)) return text;
           const target = targetAfter(template.slice(0, offset));
           const type = (target && declaredType(tables, target)) ?? '';
-          return /^(ENUM|SET)/.test(type)
-            ? asUtf16Member(text, type)
-            : `CONVERT(${text} USING ${charsetOf(expression)})`;
+          if (/^(ENUM|SET)/.test(type)) return asUtf16Member(text, type);
+          return is('binary')(expression) ? text : `CONVERT(${text} USING ${charsetOf(expression)})`;
         });
       return [hasValue(/^\d+$/), hasValue(/^\d+$| $/)].map((isMisread) =>
         rewrite(

@@ -243,6 +243,18 @@ const RESULTS: readonly Example[] = [
   },
   {
     kind: 'stored-in-utf16',
+    sql: "INSERT INTO r1 VALUES (2, {UNHEX('2D33')}, {'3'})",
+    table: ["c1 CHAR(5), c2 SET('x','y')", "'a', 'x'"],
+    collation: UTF16,
+    conditions: LENIENT,
+  },
+  {
+    kind: 'json-as-number-warning',
+    sql: 'DELETE FROM r1 WHERE {IF({NULL}, {r1.c1}, {JSON_ARRAY(1)})} ORDER BY id',
+    table: ['c1 VARCHAR(5)', "'a'"],
+  },
+  {
+    kind: 'stored-in-utf16',
     sql: "INSERT INTO r1 VALUES (2, {'1'})",
     table: ["c1 ENUM('a')", "'a'"],
     collation: UTF16,

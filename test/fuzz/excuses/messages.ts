@@ -10,6 +10,7 @@ import type { Case } from './excuse.ts';
 import { DATA_ERRORS } from './plans.ts';
 import {
   COMPARING,
+  choicesOf,
   DATE,
   hasNull,
   hasValue,
@@ -286,7 +287,11 @@ export const MESSAGE_RULES: readonly MessageRule[] = [
     covers: (message, side, { subexpressions }) =>
       side === 'theirs' &&
       numberOf(message) === 3156 &&
-      subexpressions.some(({ shape, operands }) => COMPARING.test(shape) && operands.some(is('json'))),
+      subexpressions.some(
+        (one) =>
+          (COMPARING.test(one.shape) && one.operands.some(is('json'))) ||
+          (isText(one) && choicesOf(one).some(is('json'))),
+      ),
   },
   {
     kind: 'zero-date-in-temporary-table',
