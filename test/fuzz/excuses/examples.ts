@@ -124,11 +124,27 @@ const RESULTS: readonly Example[] = [
     sql: "SELECT {{CAST({TIME'10:20:30'} AS TIME(2))} IN ({TIME'10:20:30'}, {TIME'01:02:03'})}",
   },
   {
-    kind: 'skipped-error',
+    kind: 'evaluation-order',
     sql: 'DELETE FROM r1 WHERE {{1} BETWEEN {100} AND {{r1.c1} + 0}} ORDER BY id',
     table: ['c1 VARCHAR(5)', "'n1'"],
     collation: UTF16,
   },
+  {
+    kind: 'copied-value',
+    sql: "SELECT {{3} / {t1.c1}} FROM r1 t1 UNION ALL SELECT {'a'}",
+    table: ['c1 DECIMAL(10,2)', '7'],
+  },
+  {
+    kind: 'unchecked-operand',
+    sql: "SELECT {1} FROM r1 t1 WHERE {{CONVERT({NULL} USING latin1)} > ALL (SELECT {'表'} FROM r1 t2)}",
+    table: ['c1 INT', '1'],
+  },
+  {
+    kind: 'year-column-conversion',
+    sql: 'SELECT {t1.id} FROM r1 t1 WHERE {ADDDATE({CAST({t1.c1} AS DATE)}, {1})}',
+    table: ['c1 YEAR', '0', '2020'],
+  },
+  { kind: 'result-read-as-other-type', sql: 'SELECT {BIT_OR({CASE {0} WHEN {1} THEN {NULL} END})}' },
   { kind: 'insert-after-last-character', sql: "SELECT {INSERT({'Zoë'}, 4, 0, {'a'})}" },
   { kind: 'condition-before-member-of', sql: 'SELECT {{1} MEMBER OF({{1} = {1}})}' },
   {

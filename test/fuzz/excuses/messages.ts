@@ -31,6 +31,7 @@ import {
   messagesOf,
   numberOf,
   raises,
+  raisesInFull,
   topicOf,
   withoutLevel,
   withoutNames,
@@ -152,6 +153,16 @@ export function isSilentZeroTime(value: string): boolean {
   return /^ *-?[\d:.]*e[+-]?\d/i.test(value) || numbers.some((number) => Number(number) >= 2 ** 32);
 }
 
+/** Returns true if Shoal cannot convert an operand to a character set that MySQL refuses to mix with it. */
+function isUnconvertible(ours: string, theirs: string, subexpressions: readonly Subexpression[]): boolean {
+  const [, text = '', charset] = /^3854 Cannot convert string '(.*?)(?:\.\.\.)?' from \w+ to (\w+)$/s.exec(ours) ?? [];
+  const bytes = text.replace(/\\x(..)/g, (_, digits: string) => String.fromCharCode(Number.parseInt(digits, 16)));
+  return (
+    new RegExp(`^12(67|70) .*\\(${charset}_`).test(theirs) &&
+    subexpressions.some((one) => valuesOf(one).some((value) => /[^ -~]/.test(value) && value.startsWith(bytes)))
+  );
+}
+
 export const MESSAGE_RULES: readonly MessageRule[] = [
   {
     kind: 'advice-warnings',
@@ -197,11 +208,15 @@ export const MESSAGE_RULES: readonly MessageRule[] = [
   },
   {
     kind: 'evaluation-order',
-    covers: (message, side, { subexpressions }) =>
+    covers: (message, side, { subexpressions, tables }) =>
       DATA_ERRORS.has(numberOf(message)) &&
       subexpressions
         .flatMap((one) => [one, ...(one.singleRows ?? [])])
-        .some(({ ours, theirs }) => raises(theirs, message) && (side === 'ours' || raises(ours, message))),
+        .some(
+          ({ ours, theirs }) =>
+            raises(theirs, message) &&
+            (side === 'ours' || raises(ours, message) || raisesInFull(ours, message, tables)),
+        ),
   },
   {
     kind: 'unreported-conversion',
@@ -318,8 +333,12 @@ export const MESSAGE_RULES: readonly MessageRule[] = [
     kind: 'unchecked-operand',
     covers: (message, side, { subexpressions, roots = [] }) =>
       side === 'ours' &&
-      /^12(67|70) /.test(message) &&
-      subexpressions.some(({ theirs }) => raises(theirs, message)) &&
+      /^(1267|1270|3854) /.test(message) &&
+      subexpressions.some(
+        (one) =>
+          raises(one.theirs, message) ||
+          (one.ours.error === message && isUnconvertible(message, one.theirs.error ?? '', subexpressions)),
+      ) &&
       roots.some(
         ({ clause, expression }) =>
           clause === 'condition' && withDescendants(expression).some(({ shape }) => shape.includes('(SELECT ')),
@@ -327,15 +346,7 @@ export const MESSAGE_RULES: readonly MessageRule[] = [
   },
   {
     kind: 'unconvertible-constant',
-    covers: (_message, _side, { ours, theirs, subexpressions }) => {
-      const [, text = '', charset] =
-        /^3854 Cannot convert string '(.*?)(?:\.\.\.)?' from \w+ to (\w+)$/s.exec(ours) ?? [];
-      const bytes = text.replace(/\\x(..)/g, (_, digits: string) => String.fromCharCode(Number.parseInt(digits, 16)));
-      return (
-        new RegExp(`^12(67|70) .*\\(${charset}_`).test(theirs) &&
-        subexpressions.some((one) => valuesOf(one).some((value) => /[^ -~]/.test(value) && value.startsWith(bytes)))
-      );
-    },
+    covers: (_message, _side, { ours, theirs, subexpressions }) => isUnconvertible(ours, theirs, subexpressions),
   },
   {
     kind: 'overflow-of-sum',

@@ -16,7 +16,7 @@ import {
   wrapOperands,
 } from './subexpressions.ts';
 import { withHint } from './temporal.ts';
-import { messagesOf, numberOf, raises } from './wording.ts';
+import { numberOf, raises } from './wording.ts';
 
 /** Errors about a value, which only come up if an expression is evaluated for it. */
 export const DATA_ERRORS: ReadonlySet<number> = new Set([
@@ -36,16 +36,13 @@ function mayBeDecidedEarly(condition: Subexpression): boolean {
 
 /** Returns the innermost subexpressions that raise the error on both servers, unless the statement has to evaluate one. */
 function avoidableFailures(
-  { subexpressions, roots, template, tables }: AnalyzedStatement,
+  { subexpressions, roots, template }: AnalyzedStatement,
   error: string,
 ): readonly Subexpression[] {
   // MySQL converts a computed constant before it reads any row.
   const isUnconvertible = (ours: Answer, theirs: Answer): boolean =>
     ours.error?.startsWith('3854 ') === true && theirs.error === error && /^12(67|70) /.test(error);
-  // MySQL prints a utf16 value only up to its first zero byte.
-  const isGarbled = /COLLATE[ =]utf16_/.test(tables) && error.endsWith(" value: ''");
   const failsOnBoth = ({ ours, theirs }: Answers): boolean =>
-    (isGarbled && raises(theirs, error) && messagesOf(ours).some((own) => own.startsWith(error.slice(0, -1)))) ||
     // What is an error in a strict write is a warning in the query that evaluates the subexpression.
     [ours, theirs].every((answer) => numberOf(answer.error ?? '') === numberOf(error) || raises(answer, error)) ||
     isUnconvertible(ours, theirs);
@@ -97,8 +94,15 @@ function withoutCopies({ template, roots, subexpressions, rewrite }: AnalyzedSta
     .filter(hasType(/^DOUBLE/))
     .flatMap(({ operands }) => operands.filter((one) => one.shape.includes('(?)') && hasQuotient(one)));
   const exact = extremes.map((one) => [one, wrapOperands(one, hasQuotient, (text) => `(${text} + 0e0)`)] as const);
+  // A quotient that a UNION stores as a string keeps as many of its hidden digits as fit.
+  const selected = roots.filter(({ clause }) => clause === 'select list');
+  const printed = selected
+    .filter(({ expression }) => hasQuotient(expression))
+    .filter((root) => selected.some((other) => other.columnsAfter === root.columnsAfter && isText(other.expression)))
+    .map(({ expression }) => [expression, `CONCAT(${expression.template})`] as const);
   return [
     withBaseTables(rewrite()),
+    ...(printed.length > 0 ? [rewrite(new Map(printed))] : []),
     ...(/ (UNION|ORDER BY|GROUP BY) /.test(template) ? [withBaseTables(rewrite(undefined, widened))] : []),
     ...(template.includes(' GROUP BY ')
       ? [rewrite(new Map(exact)), rewrite().replace('SELECT ', '$&SQL_BIG_RESULT ')]

@@ -253,10 +253,13 @@ export const TEMPORAL_EXCUSES: readonly Excuse[] = [
     ({ shape, operands: [start] }) =>
       /^(DATE_ADD|DATE_SUB|ADDDATE|SUBDATE)\(|^\? [+-] INTERVAL /.test(shape) &&
       hasValue(is('year')(start) ? /^0+$/ : /^000[01]-(?!00)/)(start),
-    ({ template, operands: [start] }) => {
+    (one) => {
+      const { template, operands } = one;
+      const [start] = operands;
       const date = is('year')(start) ? "CONCAT(LPAD({0}, 4, '0'), '-01-01 00:00:00')" : '({0})';
       const [sum, later] = [date, `(${date} + INTERVAL 400 YEAR)`].map((text) => `(${template.replace('{0}', text)})`);
-      return `IF(${later} LIKE '0400-%', INSERT(${later}, 1, 4, '0000'), ${sum})`;
+      const text = `IF(${later} LIKE '0400-%', INSERT(${later}, 1, 4, '0000'), ${sum})`;
+      return is('date')(start) ? [`CAST(${text} AS ${castTypeOf(one)})`, text] : text;
     },
   ),
   rewriting(

@@ -99,3 +99,9 @@ export function raises(answer: Answer, message: string): boolean {
   const topic = topicOf(message);
   return messagesOf(answer).some((raised) => topicOf(raised) === topic);
 }
+
+/** Returns true if Shoal raises a message of MySQL's, which has a utf16 value only up to its first zero byte. */
+export function raisesInFull(ours: Answer, message: string, tables: string): boolean {
+  const isCut = /COLLATE[ =]utf16_/.test(tables) && message.endsWith(" value: ''");
+  return isCut && messagesOf(ours).some((own) => own.startsWith(message.slice(0, -1)));
+}
