@@ -28,8 +28,8 @@ const EXPLICIT_FORMS: Readonly<Record<string, (execution: Execution) => Explicit
   'parameter-in-message': ({ sql }) => ({ sql, literalOf: () => undefined }),
   'typed-parameter': ({ sql }) => ({ sql, literalOf: ({ literal }) => literal }),
   'string-beside-typed-parameter': ({ sql, operand }) =>
-    sql.includes('IF(id > 2, ?, ?)') && operand !== undefined
-      ? { sql, literalOf: ({ literal, text }) => literal ?? (/^ *-?[\d.]+$/.test(text ?? '') ? text : undefined) }
+    /IF\(id > 2, \?, \?\)|\? [*+] \?/.test(sql) && operand !== undefined
+      ? { sql, literalOf: ({ literal, text }) => literal ?? (/^ *[+-]?[\d.]+$/.test(text ?? '') ? text : undefined) }
       : undefined,
   'double-in-stored-branch': ({ sql }) =>
     sql.startsWith('SELECT') ? undefined : { sql, literalOf: ({ literal, exactLiteral }) => exactLiteral ?? literal },

@@ -72,8 +72,8 @@ const NAMES: readonly (readonly [RegExp, string])[] = [
   [/^(1300 Invalid \w+ character string:) .*/, '$1'],
   [/^(1411 Incorrect \w+ value:) '.*[`"(?].*'( for function \w+)$/s, '$1$2'],
   [/^(12(?:67|70) .* for operation) .*/s, '$1'],
-  // MySQL may give a number or a time the collation latin1_swedish_ci.
-  [/\(\w+(,NUMERIC\))/g, '($1'],
+  // MySQL may give a number or a time the collation latin1_swedish_ci, and a NULL the collation binary.
+  [/\(\w+(,(?:NUMERIC|IGNORABLE)\))/g, '($1'],
   [/^(3140 .* for column ')[^.']*\./s, '$1'],
   // MySQL writes no separator after empty parts at the start of a key.
   [/^(1062 Duplicate entry ')-+/, '$1'],
