@@ -44,5 +44,7 @@ test('UPDATE and DELETE remove index entries on a/b that an older Shoal version 
   await connection.query('ALTER TABLE d.t ADD COLUMN recompute INT AS (0)');
   await connection.query('ALTER TABLE d.t DROP COLUMN recompute');
   await assertIndexesHold(['0.11111111', '0.33333333', '0.85714286'], [4, 1, 3]);
-  assert.deepEqual(await values('SELECT id FROM d.t FORCE INDEX (by_percent) WHERE a/b*100 = 33.3333'), [1]);
+  // The old entry was 33.3300, and the expression itself has more digits than its new entry.
+  const range = 'a/b*100 BETWEEN 33.3333 AND 33.3334';
+  assert.deepEqual(await values(`SELECT id FROM d.t FORCE INDEX (by_percent) WHERE ${range}`), [1]);
 });
