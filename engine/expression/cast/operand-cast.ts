@@ -26,6 +26,7 @@ import { isTextual } from '../functions/type-groups.ts';
 import { bigintType, datetimeType, decimalType, doubleType, timeType, withNullable } from '../result-types.ts';
 import { type Converter, castDefinition, converter } from './cast.ts';
 import { conversionNode } from './implicit-cast.ts';
+import { checkedDateNumber } from './number-beside-date.ts';
 import { decimalOfText, realOfText } from './number-text.ts';
 import { parseSessionTime, splitSecondsFraction, statementDateTime, textToDateTime } from './temporal-cast.ts';
 import { valueFormatterOf } from './text-of.ts';
@@ -297,6 +298,7 @@ export const operandCastFunctions: readonly FunctionDefinition[] = [
     if (time === undefined) return text;
     return statementDateTime(context).dateOnly().plus(0, time.value)?.toString(6) ?? null;
   }),
+  checkedDateNumber,
   exactNumberFunction,
   exactDoubleCast,
   yearComparisonCast,

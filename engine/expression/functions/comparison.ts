@@ -19,6 +19,7 @@ import { parseTime, timeFromNumber } from '../../types/time-value.ts';
 import { fixedDecimalOperands } from '../cast/fixed-decimals.ts';
 import { castNode, castTo, convertToCollation } from '../cast/implicit-cast.ts';
 import { castComparedText } from '../cast/lossless-cast.ts';
+import { reportingInvalidDates } from '../cast/number-beside-date.ts';
 import {
   castForDateComparison,
   castForIntegerComparison,
@@ -254,7 +255,7 @@ function castOperandsTo(
   const encounter: ComparisonContext = { meeting, strict, date };
   const fixed = meeting === 'real' ? fixedDecimalOperands(args, operation, strict) : undefined;
   if (fixed !== undefined) return fixed;
-  const met = args.map((arg) => castOperand(arg, encounter));
+  const met = reportingInvalidDates(args, options).map((arg) => castOperand(arg, encounter));
   const dependsOnZone = meeting === 'datetime' && options.hasFixedTimeZone !== true;
   return dependsOnZone ? unifyTimestampOperands(met, EQUALITY_OPERATORS.has(operation)) : met;
 }

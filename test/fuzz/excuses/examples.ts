@@ -416,13 +416,7 @@ const MESSAGES: readonly Example[] = [
     table: ['c1 DATE', "'2020-01-02'"],
   },
   { kind: 'unreported-conversion', sql: 'SELECT {{t1.c1} + 0} FROM r1 t1', table: ['c1 VARCHAR(9)', "'n1'", "'a'"] },
-  {
-    kind: 'unreported-conversion',
-    sql: 'DELETE FROM r1 WHERE {{r1.c1} = {TRUE}} ORDER BY id',
-    table: ['c1 DATETIME', "'2020-01-02'"],
-  },
   { kind: 'invalid-bytes-warning', sql: "SELECT {ISNULL({CONVERT({CAST({'é'} AS BINARY)} USING ascii)})} * 0" },
-  { kind: 'unreported-conversion', sql: 'SELECT {{1} = {t1.c1}} FROM r1 t1', table: ['c1 DATETIME', "'2020-01-02'"] },
   {
     kind: 'value-in-message',
     sql: 'UPDATE r1 SET c2 = {SEC_TO_TIME({r1.c1})} ORDER BY id',
@@ -441,12 +435,7 @@ const MESSAGES: readonly Example[] = [
   { kind: 'unused-operand', sql: 'SELECT {LOG({t1.c1}, {NULL})} FROM r1 t1', table: ['c1 INT', '0'] },
   {
     kind: 'index-lookup-warning',
-    sql: 'SELECT {t1.id} FROM r1 t1 WHERE {{t1.c1} = {TRUE}}',
-    table: ['c1 DATE, KEY k0 (c1)', "'2020-01-02'"],
-  },
-  {
-    kind: 'index-lookup-warning',
-    sql: 'SELECT {t1.id} FROM r1 t1 WHERE {{t1.c1} > {{1} = {1}}}',
+    sql: 'SELECT {t1.id} FROM r1 t1 WHERE {{t1.c1} > {19000101}}',
     table: ['c1 TIMESTAMP NULL, KEY k0 (c1)', "'2020-01-02'"],
   },
   {
