@@ -85,11 +85,11 @@ function resolveSignature(
   }
 }
 
-/** One end of a frame, ready for evaluation. */
 function bitsAsInteger(type: FieldType): FieldType {
   return type.name === 'bit' ? bigintType(true) : type;
 }
 
+/** One end of a frame, ready for evaluation. */
 export type FrameBound =
   | { readonly kind: 'unbounded-preceding' }
   | { readonly kind: 'unbounded-following' }
