@@ -4,10 +4,12 @@
  */
 
 import { sqlErrors } from '../../errors/sql-errors.ts';
+import type { DateTime } from '../../types/date-time.ts';
 import { dateTimeFromNumber, lenientDatesIn } from '../../types/date-time-parse.ts';
 import { vectorizeUnary } from '../compiled-node.ts';
 import { type FunctionDefinition, identityFunction, type ResolveOptions } from '../definition.ts';
 import { reportDataError } from '../diagnostics.ts';
+import type { EvaluationContext } from '../evaluation-context.ts';
 import { type ColumnExpression, type ConstantExpression, callOf, type Expression } from '../expression.ts';
 import { isNumeric } from '../functions/type-groups.ts';
 import { textConstant } from '../result-types.ts';
@@ -35,6 +37,11 @@ function readsColumn(expression: Expression): boolean {
   return expression.kind === 'call' ? expression.args.some(readsColumn) : expression.kind === 'column';
 }
 
+/** Under NO_ZERO_IN_DATE, a number such as 100000 is not read as 2010-00-00. */
+export function comparedDateOf({ sqlMode }: EvaluationContext, number: number): DateTime | undefined {
+  return dateTimeFromNumber(number, { ...lenientDatesIn(sqlMode), zeroInDate: !sqlMode.noZeroInDate })?.value;
+}
+
 export const checkedDateNumber: FunctionDefinition = {
   ...identityFunction('checked date number'),
   maxArgs: 3,
@@ -43,8 +50,7 @@ export const checkedDateNumber: FunctionDefinition = {
     const print = valueFormatterOf(call.type);
     return vectorizeUnary({ type: call.type, pure: true }, number!, (context, value) => {
       const real = Number(String(value));
-      const rules = { ...lenientDatesIn(context.sqlMode), zeroInDate: !context.sqlMode.noZeroInDate };
-      if (real !== 0 && (real < 1 || dateTimeFromNumber(Math.trunc(real), rules) === undefined))
+      if (real !== 0 && (real < 1 || comparedDateOf(context, Math.trunc(real)) === undefined))
         reportDataError(context, sqlErrors.incorrectTemporalForColumn(kind!, print(value), column!, 1));
       return value;
     });

@@ -9,7 +9,7 @@
 
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import { DateTime, MICROS_PER_DAY, MICROS_PER_HOUR, MICROS_PER_SECOND } from '../../types/date-time.ts';
-import { dateTimeFromNumber, LENIENT_DATES, lenientDatesIn, parseDateTime } from '../../types/date-time-parse.ts';
+import { LENIENT_DATES, lenientDatesIn, parseDateTime } from '../../types/date-time-parse.ts';
 import { canonicalInt, type Datum } from '../../types/datum.ts';
 import { Decimal } from '../../types/decimal.ts';
 import type { FieldType } from '../../types/field-type.ts';
@@ -26,7 +26,7 @@ import { isTextual } from '../functions/type-groups.ts';
 import { bigintType, datetimeType, decimalType, doubleType, timeType, withNullable } from '../result-types.ts';
 import { type Converter, castDefinition, converter } from './cast.ts';
 import { conversionNode } from './implicit-cast.ts';
-import { checkedDateNumber } from './number-beside-date.ts';
+import { checkedDateNumber, comparedDateOf } from './number-beside-date.ts';
 import { decimalOfText, realOfText } from './number-text.ts';
 import { parseSessionTime, splitSecondsFraction, statementDateTime, textToDateTime } from './temporal-cast.ts';
 import { valueFormatterOf } from './text-of.ts';
@@ -222,11 +222,6 @@ function comparableDateOfNumber(number: number, isDate: boolean): DateTime {
   const [year, month, day] = [Math.floor(days / 10_000), Math.floor(days / 100) % 100, Math.floor(days) % 100];
   // Hour 24 makes the value sort after that whole day without being equal to any date.
   return new DateTime(DateTime.of(year, Math.min(month, 12), Math.min(day, 31)).date, MICROS_PER_DAY);
-}
-
-/** Under NO_ZERO_IN_DATE, a number such as 100000 is not read as 2010-00-00. */
-function comparedDateOf({ sqlMode }: EvaluationContext, number: number): DateTime | undefined {
-  return dateTimeFromNumber(number, { ...lenientDatesIn(sqlMode), zeroInDate: !sqlMode.noZeroInDate })?.value;
 }
 
 /**
