@@ -164,7 +164,7 @@ export {
 export { NO_ROW } from './expression/compiled-node.ts';
 export { hasComputedScale, roundedToDeclaredScale } from './expression/computed-scale.ts';
 export { type CompiledConjunction, compileConjunction } from './expression/conjunction.ts';
-export type { CollationDerivation, ResolveOptions, StringChecks } from './expression/definition.ts';
+export type { CollationDerivation, OperandCheck, ResolveOptions, StringChecks } from './expression/definition.ts';
 export {
   countWarnings,
   deriveEvaluation,

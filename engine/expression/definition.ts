@@ -42,9 +42,18 @@ export interface ResolveOptions {
   readonly database: string | null;
   /** Absent for expressions outside a statement. */
   readonly strings?: StringChecks;
+  /** Returns false in the definitions of tables and views, which must stay usable if an earlier version accepted them. */
+  readonly isInStatement?: () => boolean;
+  /**
+   * Has each execution of the statement pass the operand's value to `check` before it reads any row. It does nothing
+   * in a definition, if the value is not known by then, or if it is NULL.
+   */
+  readonly checkAtStart?: (operand: Expression, check: OperandCheck) => void;
   /** Returns the value of a computation over literals, for result types that depend on it. */
   readonly evaluateNumber?: (expression: Expression) => Datum | undefined;
 }
+
+export type OperandCheck = (context: EvaluationContext, value: NonNullDatum) => void;
 
 /** The checks of a statement's strings that need to know where the values come from. */
 export interface StringChecks {

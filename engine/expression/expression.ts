@@ -28,8 +28,8 @@ export interface ColumnExpression {
   readonly source?: string | undefined;
   /** Whether the column is a TIMESTAMP in a primary or unique key. See `cast/timestamp-comparison.ts`. */
   readonly isUniqueTimestamp?: boolean | undefined;
-  /** Whether this is a DOUBLE column of a table, whose values have no more decimals than its type. */
-  readonly isStoredDouble?: boolean | undefined;
+  /** Whether this is a column of a table, as opposed to the result of an aggregate, a subquery or an expression. */
+  readonly isStored?: boolean | undefined;
 }
 
 export interface ConstantExpression {

@@ -55,7 +55,6 @@ export function printExpression(expression: Expression, isWhole = false, paramet
 function printCall({ name, args, type }: CallExpression, isWhole: boolean, parameters?: readonly Datum[]): string {
   const printed = args.map((arg) => printExpression(arg, isWhole, parameters));
   if (name === 'cast' || name === 'to decimal' || name === 'to charset') return printed[0]!;
-  if (name === 'checked date number') return printed[0]!;
   if (name === 'earliest timestamp' || name === 'latest timestamp') return printed[0]!;
   if (name === 'unary -') return `-(${printed[0]})`;
   if (args.length === 2 && INFIX_OPERATORS.has(name)) {

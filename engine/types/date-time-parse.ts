@@ -20,7 +20,7 @@ export interface DateRules {
 
 /** The rules for function arguments and comparisons. */
 export const LENIENT_DATES: DateRules = { zeroDate: true, zeroInDate: true, invalidDates: false };
-const ANY_DATES: DateRules = { ...LENIENT_DATES, invalidDates: true };
+export const ANY_DATES: DateRules = { ...LENIENT_DATES, invalidDates: true };
 
 /** Returns the lenient rules, which under ALLOW_INVALID_DATES also accept a day such as June 31. */
 export function lenientDatesIn(sqlMode: { readonly allowInvalidDates?: boolean }): DateRules {

@@ -179,12 +179,16 @@ function roundToColumnPrecision(value: DateTime, to: FieldType, { timeZone }: Ev
   return localTimeAt(roundMicros(instantOf(value, timeZone), to.scale), timeZone);
 }
 
+export function isInTimestampRange(utcMicros: number): boolean {
+  return utcMicros >= MIN_TIMESTAMP && utcMicros <= MAX_TIMESTAMP;
+}
+
 function fitTimestamp(value: DateTime, text: () => string, site: AssignmentSite): Datum {
   if (value.isZero) return value;
   const isMoment = !value.hasZeroPart && dateFollowsRules(value, LENIENT_DATES);
   const { context, column, row } = site;
   const utc = isMoment ? instantOf(value, context.timeZone) : 0;
-  if (utc < MIN_TIMESTAMP || utc > MAX_TIMESTAMP) {
+  if (!isInTimestampRange(utc)) {
     reportTemporalProblem('out of range', text(), site);
     return DateTime.zero;
   }

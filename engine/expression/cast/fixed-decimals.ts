@@ -46,7 +46,8 @@ function commonDecimals(args: readonly Expression[], hasFloat: boolean): number 
 function isRounded(value: Expression, digits: number): boolean {
   const { type } = value;
   if (type.class === 'decimal') return value.kind !== 'call' && type.scale <= digits;
-  return type.class === 'int' || (value.kind === 'column' && value.isStoredDouble === true);
+  // The values in a DOUBLE column have no more decimals than its type.
+  return type.class === 'int' || (value.kind === 'column' && value.isStored === true && type.name === 'double');
 }
 
 function hasProductOrQuotient(value: Expression): boolean {

@@ -17,7 +17,7 @@ import type { Json, JsonTemporal } from '../../types/json.ts';
 import { parseTime, timeFromNumber } from '../../types/time-value.ts';
 import { coercibilityOf } from '../collation-aggregation.ts';
 import { nodeFromRowFunction } from '../compiled-node.ts';
-import type { FunctionDefinition } from '../definition.ts';
+import type { FunctionDefinition, ResolveOptions } from '../definition.ts';
 import { reportDataError, reportTruncated } from '../diagnostics.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
 import { callOf, type Expression } from '../expression.ts';
@@ -26,10 +26,10 @@ import { isTextual } from '../functions/type-groups.ts';
 import { bigintType, datetimeType, decimalType, doubleType, timeType, withNullable } from '../result-types.ts';
 import { type Converter, castDefinition, converter } from './cast.ts';
 import { conversionNode } from './implicit-cast.ts';
-import { checkedDateNumber, comparedDateOf } from './number-beside-date.ts';
-import { decimalOfText, realOfText } from './number-text.ts';
+import { decimalOfText, parseRealWithoutWarning, realOfText } from './number-text.ts';
 import { parseSessionTime, splitSecondsFraction, statementDateTime, textToDateTime } from './temporal-cast.ts';
 import { valueFormatterOf } from './text-of.ts';
+import { comparedDateOf } from './unsuitable-operand.ts';
 
 /** Returns whether the expression has the same value for every row of one execution. */
 export function isRuntimeConstant(expression: Expression): boolean {
@@ -64,8 +64,9 @@ function isOutOfRange(expression: Expression, { unsigned }: FieldType): boolean 
 
 /** Adds a warning to a literal that is compared with a TIME column as a string, because it is no time. */
 export function reportingInvalidTime(operand: Expression): Expression {
-  const { value } = operand.kind === 'constant' ? operand : { value: null };
-  if (typeof value !== 'string' || value === '' || parseTime(value)?.truncated === false) return operand;
+  if (operand.kind !== 'constant' || operand.value === null) return operand;
+  const text = valueFormatterOf(operand.type)(operand.value);
+  if (text.trim() === '' || parseTime(text)?.truncated === false) return operand;
   return {
     ...conversionNode('invalid time', operand, operand.type),
     coercibility: coercibilityOf(operand),
@@ -111,9 +112,13 @@ export function castLiteralToDate(expression: Expression, beside: FieldType): Ex
   return conversionNode(`${beside.name} literal`, expression, datetimeType(6));
 }
 
-/** Converts any other string that is compared with a DATE or DATETIME. An invalid date becomes the zero date. */
-export function castForDateComparison(expression: Expression, beside: FieldType): Expression {
-  return conversionNode(beside.name === 'date' ? 'compared date' : 'compared datetime', expression, datetimeType(6));
+/**
+ * Converts any other string that is compared with a DATE or DATETIME. An invalid date becomes the zero date. In a
+ * statement, the zero date itself is invalid under NO_ZERO_DATE.
+ */
+export function castForDateComparison(expression: Expression, beside: FieldType, options: ResolveOptions): Expression {
+  const name = `${options.isInStatement?.() === true ? 'checked' : 'compared'} ${beside.name === 'date' ? 'date' : 'datetime'}`;
+  return conversionNode(name, expression, datetimeType(6));
 }
 
 const BEFORE_ALL_DATES = new DateTime(-1, 0);
@@ -175,6 +180,12 @@ const exactDoubleCast = castDefinition(
   },
 );
 
+/** Returns the number at the start of a string such as '2020-01-01', if a YEAR column can store it. */
+function leadingYearOf(text: string): number | undefined {
+  const number = /^\s*\.?\d/.test(text) ? parseRealWithoutWarning(text) : -1;
+  return (number >= 0 && number < 100) || (number >= 1901 && number <= 2155) ? number : undefined;
+}
+
 const yearComparisonCast = castDefinition('fixed year', (call): Converter => {
   const { type } = call.args[0]!;
   const toDouble = converter(call.args[0]!, doubleType());
@@ -182,7 +193,7 @@ const yearComparisonCast = castDefinition('fixed year', (call): Converter => {
   return (context, value) => {
     if (type.class === 'datetime') return (value as DateTime).year;
     if (text !== undefined && /^\s*0{1,3}\s*$/.test(text(value))) return 2000;
-    const number = toDouble(context, value) as number;
+    const number = (text && leadingYearOf(text(value))) ?? (toDouble(context, value) as number);
     if (number < 0) return -1;
     // As when it is stored in the column, a DOUBLE is truncated, and other numbers are rounded.
     const year = Math.min(type.class === 'real' ? Math.trunc(number) : Math.round(number), 9999) + 0;
@@ -192,11 +203,11 @@ const yearComparisonCast = castDefinition('fixed year', (call): Converter => {
 });
 
 function defineStringToDateCast(name: string, otherwise: (context: EvaluationContext, text: string) => Datum) {
-  const isLiteral = name.endsWith('literal');
+  const acceptsZero = name.startsWith('compared');
   return defineStringCast(name, (context, text) => {
     const lenient = { ...lenientDatesIn(context.sqlMode), cutsFraction: context.sqlMode.timeTruncateFractional };
     const { noZeroDate, noZeroInDate } = context.sqlMode;
-    const rules = { ...lenient, zeroDate: !isLiteral || !noZeroDate, zeroInDate: !noZeroInDate };
+    const rules = { ...lenient, zeroDate: acceptsZero || !noZeroDate, zeroInDate: !noZeroInDate };
     return parseDateTime(text, rules) === undefined ? otherwise(context, text) : textToDateTime(context, text, lenient);
   });
 }
@@ -293,7 +304,6 @@ export const operandCastFunctions: readonly FunctionDefinition[] = [
     if (time === undefined) return text;
     return statementDateTime(context).dateOnly().plus(0, time.value)?.toString(6) ?? null;
   }),
-  checkedDateNumber,
   exactNumberFunction,
   exactDoubleCast,
   yearComparisonCast,
@@ -310,22 +320,27 @@ export const operandCastFunctions: readonly FunctionDefinition[] = [
       return time.value + fractionMicros(context, number, whole);
     };
   }),
-  defineStringToDateCast('compared date', (context, text) => {
-    reportTruncated(context, 'date', text);
-    return DateTime.zero;
-  }),
-  defineStringToDateCast('compared datetime', (context, text) => {
-    reportDataError(context, sqlErrors.incorrectTemporal('datetime', text));
-    return DateTime.zero;
-  }),
+  ...['compared', 'checked'].flatMap((kind) => [
+    defineStringToDateCast(`${kind} date`, (context, text) => {
+      reportTruncated(context, 'date', text);
+      return DateTime.zero;
+    }),
+    defineStringToDateCast(`${kind} datetime`, (context, text) => {
+      reportDataError(context, sqlErrors.incorrectTemporal('datetime', text));
+      return DateTime.zero;
+    }),
+  ]),
   ...['date', 'datetime', 'timestamp'].map((name) =>
     defineStringToDateCast(`${name} literal`, (_context, text) => {
       throw sqlErrors.wrongValue(name.toUpperCase(), text);
     }),
   ),
-  defineStringCast('invalid time', (context, text) => {
-    reportTruncated(context, 'time', text);
-    return text;
+  castDefinition('invalid time', (call): Converter => {
+    const print = valueFormatterOf(call.type);
+    return (context, value) => {
+      reportTruncated(context, 'time', print(value));
+      return value;
+    };
   }),
   // An invalid time compares as a string would, so letters sort after digits.
   castDefinition('fixed time', (call): Converter => {
@@ -334,7 +349,7 @@ export const operandCastFunctions: readonly FunctionDefinition[] = [
     return (context, value) => {
       const text = print(value);
       const parsed = parseSessionTime(context, text);
-      if (parsed?.truncated !== false) reportTruncated(context, 'time', text);
+      if (parsed?.truncated !== false && text.trim() !== '') reportTruncated(context, 'time', text);
       if (parsed !== undefined) return parsed.value;
       if (type.collation.compare(text, '-') <= 0) return -ABOVE_MAX_TIME_MICROS;
       return type.collation.compare(text, '0') < 0 ? -0.5 : ABOVE_MAX_TIME_MICROS;

@@ -6,9 +6,9 @@
 
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import {
+  ANY_DATES,
   type DateRules,
   dateTimeFromNumber,
-  LENIENT_DATES,
   lenientDatesIn,
   parseDateTime,
 } from '../../types/date-time-parse.ts';
@@ -19,7 +19,6 @@ import { parseTime, timeFromNumber } from '../../types/time-value.ts';
 import { fixedDecimalOperands } from '../cast/fixed-decimals.ts';
 import { castNode, castTo, convertToCollation } from '../cast/implicit-cast.ts';
 import { castComparedText } from '../cast/lossless-cast.ts';
-import { reportingInvalidDates } from '../cast/number-beside-date.ts';
 import {
   castForDateComparison,
   castForIntegerComparison,
@@ -38,6 +37,7 @@ import {
   yearAsDate,
 } from '../cast/operand-cast.ts';
 import { unifyTimestampOperands } from '../cast/timestamp-comparison.ts';
+import { checkDecimalOperands, checkTemporalOperands } from '../cast/unsuitable-operand.ts';
 import { castToVector, isVector } from '../cast/vector-cast.ts';
 import { aggregateCollations } from '../collation-aggregation.ts';
 import { COMPARISONS, comparatorOf } from '../compare.ts';
@@ -160,9 +160,7 @@ function constantComparisonType(
   if (value instanceof Uint8Array) return meeting === 'time' ? 'text' : meeting;
   const number = value instanceof Decimal ? value.toNumber() : Number(value);
   if (meeting === 'time') return timeFromNumber(number)?.outOfRange === false ? meeting : undefined;
-  return number !== 0 && dateTimeFromNumber(Math.trunc(number), required ?? LENIENT_DATES) !== undefined
-    ? meeting
-    : undefined;
+  return number !== 0 && dateTimeFromNumber(Math.trunc(number), ANY_DATES) !== undefined ? meeting : undefined;
 }
 
 interface ComparisonContext {
@@ -170,12 +168,13 @@ interface ComparisonContext {
   /** Whether a literal that is compared with a date must be a valid date. */
   readonly strict: boolean;
   readonly date: FieldType | undefined;
+  readonly options: ResolveOptions;
 }
 
 /** Casts one side of a comparison. */
 function castOperand(
   expression: Expression,
-  { meeting, strict, date = datetimeType(6) }: ComparisonContext,
+  { meeting, strict, date = datetimeType(6), options }: ComparisonContext,
 ): Expression {
   const { type } = expression;
   const textual = isTextual(type.class);
@@ -193,7 +192,7 @@ function castOperand(
       if (!textual || isPlaceholder(expression)) return castNode(expression, datetimeType(6));
       return strict && isRuntimeConstant(expression)
         ? castLiteralToDate(expression, date)
-        : castForDateComparison(expression, date);
+        : castForDateComparison(expression, date, options);
     case 'time':
       if (type.class === 'time') return expression;
       if (isNumeric(type.class)) return castNumberToTime(expression);
@@ -252,10 +251,10 @@ function castOperandsTo(
     return texts.map((arg) => convertToCollation(castComparedText(arg, collation, options), collation));
   }
   const date = args.find((arg) => arg.type.class === 'datetime')?.type;
-  const encounter: ComparisonContext = { meeting, strict, date };
+  const encounter: ComparisonContext = { meeting, strict, date, options };
   const fixed = meeting === 'real' ? fixedDecimalOperands(args, operation, strict) : undefined;
   if (fixed !== undefined) return fixed;
-  const met = reportingInvalidDates(args, options).map((arg) => castOperand(arg, encounter));
+  const met = args.map((arg) => castOperand(arg, encounter));
   const dependsOnZone = meeting === 'datetime' && options.hasFixedTimeZone !== true;
   return dependsOnZone ? unifyTimestampOperands(met, EQUALITY_OPERATORS.has(operation)) : met;
 }
@@ -335,6 +334,10 @@ export function compareExpressions(
   options: ResolveOptions,
   strict = true,
 ): Expression {
+  if (strict) {
+    checkTemporalOperands([left, right], options);
+    checkDecimalOperands([left, right], options);
+  }
   const args = castToComparableTypes([left, right], name, options, strict);
   const nullable = name !== '<=>' && (left.type.nullable || right.type.nullable);
   return callOf(name, args, withNullable(booleanType(), nullable));
@@ -383,6 +386,7 @@ const between: FunctionDefinition = {
   maxArgs: 3,
   traits: IMMUTABLE,
   resolve: (args, options) => {
+    checkTemporalOperands(args, options);
     const [value, low, high] = castListOperands(args, 'between', options) as [Expression, Expression, Expression];
     return makeCallExpression('and', [makeCallExpression('>=', [value, low]), makeCallExpression('<=', [value, high])]);
   },
@@ -409,6 +413,7 @@ const inList: FunctionDefinition = {
   resolve: (args, options) => {
     const [value, ...items] = args as [Expression, ...Expression[]];
     if (items.length === 1) return compareExpressions('=', value, items[0]!, options);
+    if (isTemporal(value.type.class) && items.every(isRuntimeConstant)) checkTemporalOperands(args, options);
     const areAlike = args.every(({ type }) => isTextual(type.class)) || args.some(({ type }) => type.class === 'json');
     if (areAlike || hasOneComparisonType(value, items))
       return makeCallExpression('in', castListOperands(args, ' IN ', options));

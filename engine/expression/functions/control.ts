@@ -192,7 +192,8 @@ function commonDateType(args: readonly Expression[]): FieldType | undefined {
 /** A string or number is read as text, and counts as the zero date if it is invalid. */
 function asComparedDate(arg: Expression, date: FieldType, options: ResolveOptions): Expression {
   if (isTemporal(arg.type.class) || arg.type.class === 'null') return arg;
-  return castForDateComparison(isNumeric(arg.type.class) ? castToText(arg, options.collationConnection) : arg, date);
+  const text = isNumeric(arg.type.class) ? castToText(arg, options.collationConnection) : arg;
+  return castForDateComparison(text, date, options);
 }
 
 function defineGreatestOrLeast(name: 'greatest' | 'least', sign: 1 | -1): FunctionDefinition {

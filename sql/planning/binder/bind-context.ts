@@ -42,6 +42,7 @@ import { assignedVariables } from './ast-walk.ts';
 import type { BoundFrom, BoundQuery, QueryBlock } from './block.ts';
 import { evaluateNumber } from './literal-arithmetic.ts';
 import type { MergedView } from './merged-view.ts';
+import { addOperandCheck } from './operand-checks.ts';
 import type { Relation, ScopeColumn } from './scope.ts';
 import { containsStoredCall } from './stored-calls.ts';
 import { StatementStringChecks } from './string-checks.ts';
@@ -200,7 +201,8 @@ export class BindContext {
     this.#binderCallbacks = steps;
     this.#invokerPrivileges = environment.needs;
     this.#parameterSlotCounter = environment.parameterTypes.length;
-    this.strings = new StatementStringChecks(environment, () => this.isOfTable || this.#viewDepth > 0);
+    const isInDefinition = (): boolean => this.isOfTable || this.#viewDepth > 0;
+    this.strings = new StatementStringChecks(environment, isInDefinition);
     this.resolveOptions = {
       collationConnection: environment.collationConnection,
       sqlMode: environment.sqlMode,
@@ -210,6 +212,10 @@ export class BindContext {
       ...(environment.isForAllSessions !== true && environment.prepared),
       database: environment.currentDatabase,
       strings: this.strings,
+      isInStatement: () => !isInDefinition(),
+      checkAtStart: (operand, check) => {
+        if (!isInDefinition()) addOperandCheck(environment, operand, check);
+      },
       evaluateNumber,
     };
   }

@@ -362,9 +362,9 @@ export class ExpressionBinder implements EnclosingClause {
       type: found.type,
       name: found.name,
       source: qualifiedNameOf(found),
+      isStored: found.origin !== undefined,
     };
     if (found.origin?.isUniqueTimestamp === true) return { ...column, isUniqueTimestamp: true };
-    if (found.origin !== undefined && found.type.name === 'double') return { ...column, isStoredDouble: true };
     return found.coercibility === undefined ? column : { ...column, coercibility: found.coercibility };
   }
 

@@ -18,7 +18,7 @@ import {
 import { reportTolerated } from '../../statement/compatibility.ts';
 import type { PlanCheck } from '../../statement/statement-context.ts';
 
-interface CheckedStatement {
+export interface CheckedStatement {
   readonly checks?: Map<string, PlanCheck>;
   readonly parameterTypes: readonly unknown[];
   readonly collationConnection: Collation;

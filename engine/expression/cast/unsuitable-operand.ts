@@ -1,0 +1,92 @@
+/**
+ * Reports a fixed operand of a comparison that is no value of the other operand's type, such as a Unix timestamp beside
+ * a date column. Such a condition is mostly a mistake that holds for all rows or for none, so as in MySQL it raises
+ * 1292, which fails a change in strict mode. Strings that cannot be parsed at all are reported by their casts.
+ */
+
+import { instantOf } from '../../encoding/time-zone-shift.ts';
+import { sqlErrors } from '../../errors/sql-errors.ts';
+import type { DateTime } from '../../types/date-time.ts';
+import { dateFollowsRules, dateTimeFromNumber, LENIENT_DATES } from '../../types/date-time-parse.ts';
+import { MAX_TIME_MICROS, parseTime, timeFromNumber } from '../../types/time-value.ts';
+import { isInTimestampRange } from '../assignment/assign-temporal.ts';
+import type { ResolveOptions } from '../definition.ts';
+import { reportDataError, reportTruncated } from '../diagnostics.ts';
+import type { EvaluationContext } from '../evaluation-context.ts';
+import type { ColumnExpression, Expression } from '../expression.ts';
+import { isNumeric, isTemporal } from '../functions/type-groups.ts';
+import { timeConverter } from './temporal-cast.ts';
+import { valueFormatterOf } from './text-of.ts';
+
+/** Has each fixed value that is compared with a temporal column checked when the statement starts. */
+export function checkTemporalOperands(args: readonly Expression[], options: ResolveOptions): void {
+  const column = (args.length === 2 ? args : args.slice(0, 1)).find(isTemporalColumn);
+  if (column === undefined) return;
+  const { name } = column.type;
+  for (const arg of args) {
+    if (name === 'time' && arg.type.class === 'json') options.checkAtStart?.(arg, timeConverter(arg.type));
+    if (!isNumeric(arg.type.class) && !(name === 'time' && isString(arg))) continue;
+    options.checkAtStart?.(arg, (context, value) => {
+      const isSuitable =
+        typeof value === 'string'
+          ? parseTime(value)?.outOfRange !== true
+          : isTemporalNumber(context, Number(String(value)), name);
+      if (isSuitable) return;
+      const [kind, text] = [name === 'timestamp' ? 'datetime' : name, valueFormatterOf(arg.type)(value)];
+      reportDataError(context, sqlErrors.incorrectTemporalForColumn(kind, text, column.name, 1));
+    });
+  }
+}
+
+/** Does the same for a string that is compared with a DECIMAL of a row. A blank string is a DOUBLE, but no DECIMAL. */
+export function checkDecimalOperands(args: readonly Expression[], options: ResolveOptions): void {
+  const text = args.find(isString);
+  if (text === undefined || !args.some((arg) => arg.type.class === 'decimal' && readsColumn(arg))) return;
+  options.checkAtStart?.(text, (context, value) => {
+    if ((value as string).trim() === '') reportTruncated(context, 'DECIMAL', value as string);
+  });
+}
+
+function isTemporalColumn(expression: Expression): expression is ColumnExpression {
+  return expression.kind === 'column' && expression.isStored === true && isTemporal(expression.type.class);
+}
+
+/** A placeholder does not count, because it takes the type of the other operand. */
+function isString(expression: Expression): boolean {
+  return expression.type.class === 'string' && !(expression.kind === 'parameter' && expression.origin === 'marker');
+}
+
+function readsColumn(expression: Expression): boolean {
+  return expression.kind === 'call' ? expression.args.some(readsColumn) : expression.kind === 'column';
+}
+
+/**
+ * Every month may have 31 days here, so that 20200231 can end a range. Under NO_ZERO_IN_DATE, a number such as 100000
+ * is not read as 2010-00-00.
+ */
+export function comparedDateOf({ sqlMode }: EvaluationContext, number: number): DateTime | undefined {
+  return dateTimeFromNumber(number, { zeroDate: true, zeroInDate: !sqlMode.noZeroInDate, invalidDates: true })?.value;
+}
+
+/** The largest number that is a date without a time of day. */
+const LAST_DATE_NUMBER = 99_991_231;
+
+function isDateNumber(context: EvaluationContext, number: number, isTimestamp: boolean): boolean {
+  if (number === 0) return true;
+  const date = number < 1 ? undefined : comparedDateOf(context, Math.trunc(number));
+  if (date === undefined || (number < LAST_DATE_NUMBER + 1 && !Number.isInteger(number))) return false;
+  if (!isTimestamp) return true;
+  if (date.hasZeroPart) return false;
+  return !dateFollowsRules(date, LENIENT_DATES) || isInTimestampRange(instantOf(date, context.timeZone));
+}
+
+function isTimeNumber(context: EvaluationContext, number: number): boolean {
+  const time = timeFromNumber(Math.trunc(number));
+  if (time === undefined || time.outOfRange) return false;
+  if (time.hasDate === true) return comparedDateOf(context, Math.trunc(number)) !== undefined;
+  return Math.abs(time.value) < MAX_TIME_MICROS || Number.isInteger(number);
+}
+
+function isTemporalNumber(context: EvaluationContext, number: number, typeName: string): boolean {
+  return typeName === 'time' ? isTimeNumber(context, number) : isDateNumber(context, number, typeName === 'timestamp');
+}
