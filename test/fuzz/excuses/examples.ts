@@ -435,7 +435,7 @@ const MESSAGES: readonly Example[] = [
   { kind: 'unused-operand', sql: 'SELECT {LOG({t1.c1}, {NULL})} FROM r1 t1', table: ['c1 INT', '0'] },
   {
     kind: 'index-lookup-warning',
-    sql: 'SELECT {t1.id} FROM r1 t1 WHERE {{t1.c1} > {19000101}}',
+    sql: "SELECT {t1.id} FROM r1 t1 WHERE {{t1.c1} > {DATE'1900-01-01'}}",
     table: ['c1 TIMESTAMP NULL, KEY k0 (c1)', "'2020-01-02'"],
   },
   {
