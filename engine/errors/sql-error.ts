@@ -53,7 +53,13 @@ export function generalError(errno: number, message: string): SqlError {
   return new SqlError(errno, 'HY000', message);
 }
 
-/** Truncates a value inside a message, as MySQL does. */
+/** Truncates a name or text inside a message to a number of characters. */
 export function clip(text: string, length: number): string {
   return text.length > length ? text.slice(0, length) : text;
+}
+
+/** Truncates a value to a number of UTF-8 bytes, as MySQL does. Unlike MySQL, it does not split a character. */
+export function clipBytes(value: string, maxBytes: number): string {
+  if (value.length * 3 <= maxBytes) return value;
+  return value.slice(0, new TextEncoder().encodeInto(value, new Uint8Array(maxBytes)).read);
 }

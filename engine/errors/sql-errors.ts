@@ -15,7 +15,7 @@ import { programErrors } from './program-errors.ts';
 import { recoveryErrors } from './recovery-errors.ts';
 import { replicationErrors } from './replication-errors.ts';
 import { resourceErrors } from './resource-errors.ts';
-import { clip, error, generalError, type SqlError, type SqlWarning } from './sql-error.ts';
+import { clip, clipBytes, error, generalError, type SqlError, type SqlWarning } from './sql-error.ts';
 import { ttlErrors } from './ttl-errors.ts';
 import { vectorErrors } from './vector-errors.ts';
 import { windowErrors } from './window-errors.ts';
@@ -97,7 +97,7 @@ export const sqlErrors = {
   dupKeyName: (name: string) => error(1061, '42000', `Duplicate key name '${name}'`),
   /** `key` is `table.index`. Composite values are joined with '-'. */
   dupEntry: (value: string, key: string) =>
-    error(1062, '23000', `Duplicate entry '${clip(value, 64)}' for key '${clip(key, 385)}'`),
+    error(1062, '23000', `Duplicate entry '${clipBytes(value, 64)}' for key '${clip(key, 385)}'`),
   wrongFieldSpec: (column: string) => error(1063, '42000', `Incorrect column specifier for column '${column}'`),
   /** `near` is the rest of the statement from the offending token on; MySQL shows 80 characters of it. */
   parseError: (near: string, line: number) =>
@@ -359,15 +359,15 @@ export const sqlErrors = {
   optionPreventsStatement: (option: string) =>
     generalError(1290, `The MySQL server is running with the ${option} option so it cannot execute this statement`),
   duplicatedValueInType: (column: string, value: string, type: string) =>
-    generalError(1291, `Column '${clip(column, 100)}' has duplicated value '${clip(value, 64)}' in ${type}`),
+    generalError(1291, `Column '${clip(column, 100)}' has duplicated value '${clipBytes(value, 64)}' in ${type}`),
   truncatedWrongValue: (kind: string, value: string) =>
-    error(1292, '22007', `Truncated incorrect ${kind} value: '${clip(withoutNuls(value), 128)}'`),
+    error(1292, '22007', `Truncated incorrect ${kind} value: '${clipBytes(withoutNuls(value), 128)}'`),
   /** 1292 as a column reports it: Incorrect datetime value: 'x' for column 'c' at row 1. */
   incorrectTemporalForColumn: (kind: string, value: string, column: string, row: number) =>
-    error(1292, '22007', `Incorrect ${kind} value: '${clip(value, 128)}' for column '${column}' at row ${row}`),
+    error(1292, '22007', `Incorrect ${kind} value: '${clipBytes(value, 128)}' for column '${column}' at row ${row}`),
   /** 1292 as an expression reports it. */
   incorrectTemporal: (kind: string, value: string) =>
-    error(1292, '22007', `Incorrect ${kind} value: '${clip(withoutNuls(value), 128)}'`),
+    error(1292, '22007', `Incorrect ${kind} value: '${clipBytes(withoutNuls(value), 128)}'`),
   invalidOnUpdate: (column: string) => generalError(1294, `Invalid ON UPDATE clause for '${column}' column`),
   unsupportedPs: () => generalError(1295, 'This command is not supported in the prepared statement protocol yet'),
   tooBigForUncompress: (limit: number) =>
@@ -380,7 +380,7 @@ export const sqlErrors = {
   warnInvalidTimestamp: (column: string, row: number) =>
     generalError(1299, `Invalid TIMESTAMP value in column '${column}' at row ${row}`),
   invalidCharacterString: (charset: string, value: string) =>
-    generalError(1300, `Invalid ${charset} character string: '${clip(value, 64)}'`),
+    generalError(1300, `Invalid ${charset} character string: '${clipBytes(value, 64)}'`),
   warnAllowedPacketOverflowed: (functionName: string, maxBytes: number) =>
     generalError(1301, `Result of ${functionName}() was larger than max_allowed_packet (${maxBytes}) - truncated`),
   queryInterrupted: () => error(1317, '70100', 'Query execution was interrupted'),
@@ -404,7 +404,7 @@ export const sqlErrors = {
   noDefaultForField: (column: string) => generalError(1364, `Field '${column}' doesn't have a default value`),
   divisionByZero: () => error(1365, '22012', 'Division by 0'),
   truncatedWrongValueForField: (kind: string, value: string, column: string, row: number) =>
-    generalError(1366, `Incorrect ${kind} value: '${clip(value, 128)}' for column '${column}' at row ${row}`),
+    generalError(1366, `Incorrect ${kind} value: '${clipBytes(value, 128)}' for column '${column}' at row ${row}`),
   illegalValueForType: (type: string, value: string) =>
     error(1367, '22007', `Illegal ${type} '${clip(value, 192)}' value found during parsing`),
   viewNonupdCheck: (database: string, view: string) =>
@@ -443,7 +443,7 @@ export const sqlErrors = {
     error(1406, '22001', `Data too long for column '${column}' at row ${row}`),
   cantCreateUserWithGrant: () => error(1410, '42000', 'You are not allowed to create a user with GRANT'),
   wrongValueForFunction: (kind: string, value: string, functionName: string) =>
-    generalError(1411, `Incorrect ${kind} value: '${clip(value, 128)}' for function ${functionName}`),
+    generalError(1411, `Incorrect ${kind} value: '${clipBytes(value, 128)}' for function ${functionName}`),
   tableDefChanged: () => generalError(1412, 'Table definition has changed, please retry transaction'),
   statementHasNoOpenCursor: (id: number) => generalError(1421, `The statement (${id}) has no open cursor.`),
   tooBigScale: (scale: number, name: string, max: number) =>
@@ -466,7 +466,8 @@ export const sqlErrors = {
     generalError(1471, `The target table ${clip(table, 100)} of the ${statement} is not insertable-into`),
   illegalHaCreateOption: (engine: string, option: string) =>
     generalError(1478, `Table storage engine '${engine}' does not support the create option '${option}'`),
-  wrongValue: (kind: string, value: string) => generalError(1525, `Incorrect ${kind} value: '${clip(value, 128)}'`),
+  wrongValue: (kind: string, value: string) =>
+    generalError(1525, `Incorrect ${kind} value: '${clipBytes(value, 128)}'`),
   pluginIsNotLoaded: (name: string) => generalError(1524, `Plugin '${name}' is not loaded`),
   eventDoesNotExist: (name: string) => generalError(1539, `Unknown event '${name}'`),
   cantChangeTxCharacteristics: () =>
@@ -697,7 +698,7 @@ export const sqlErrors = {
       "Unable to create or change a table without a primary key, when the system variable 'sql_require_primary_key' is set. Add a primary key to the table or unset this variable to avoid this message. Note that tables without a primary key can cause performance problems in row-based replication, so please consult your DBA before changing this setting.",
     ),
   cannotConvertString: (value: string, from: string, to: string) =>
-    generalError(3854, `Cannot convert string '${clip(value, 64)}' from ${from} to ${to}`),
+    generalError(3854, `Cannot convert string '${clipBytes(value, 64)}' from ${from} to ${to}`),
   impossibleStringConversion: (from: string, to: string) =>
     generalError(3988, `Conversion from collation ${from} into ${to} impossible for parameter`),
   clientInteractionTimeout: () =>
