@@ -195,7 +195,7 @@ export {
   operandsOf,
   type ParameterExpression,
 } from './expression/expression.ts';
-export { evaluateIfWarningFree } from './expression/fold.ts';
+export { evaluateIfWarningFree, tryEvaluate } from './expression/fold.ts';
 export { DATE_ADD_SIGNS } from './expression/functions/date-arithmetic.ts';
 export { MAX_UNIX_SECONDS, resolveTimeZoneName } from './expression/functions/date-convert.ts';
 export { MATCH } from './expression/functions/fulltext.ts';

@@ -17,9 +17,14 @@ export function evaluateIfWarningFree(expression: Expression, context: Evaluatio
       warned = true;
     },
   });
+  const value = tryEvaluate(expression, quiet);
+  return warned ? undefined : value;
+}
+
+/** Returns the value of an expression without columns, or undefined if it fails. Warnings go to the context. */
+export function tryEvaluate(expression: Expression, context: EvaluationContext): Datum | undefined {
   try {
-    const value = compileExpression(expression).evaluateRow(NO_ROW, quiet);
-    return warned ? undefined : value;
+    return compileExpression(expression).evaluateRow(NO_ROW, context);
   } catch (error) {
     if (isBug(error)) throw error;
     return undefined;

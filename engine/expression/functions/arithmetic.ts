@@ -221,8 +221,15 @@ function exceedsBigint(expression: Expression, options: ResolveOptions): boolean
   if (expression.kind === 'constant') return expression.value === INT64_MIN;
   if (expression.kind !== 'call' || !isRuntimeConstant(expression)) return false;
   const value = options.evaluateNumber?.(expression);
-  if (value === undefined) return expression.name === '~';
+  if (value === undefined) return likelySetsSignBit(expression, options);
   return typeof value === 'bigint' && (value > INT64_MAX || value === INT64_MIN);
+}
+
+/** For a constant that needs a session. An operand whose value is unknown counts as a small positive number. */
+function likelySetsSignBit({ name, args }: CallExpression, options: ResolveOptions): boolean {
+  const hasSignBit = (arg: Expression): boolean =>
+    Number(options.evaluateNumber?.(arg)) < 0 || exceedsBigint(arg, options);
+  return name === '~' || ((name === '|' || name === '^') && args.some(hasSignBit));
 }
 
 const negate = immutableUnary('unary -', {

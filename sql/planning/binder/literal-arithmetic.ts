@@ -1,6 +1,6 @@
 /** Evaluates computations over literals while a statement is bound, because some result types depend on them. */
 
-import { type Datum, type Expression, evaluateIfWarningFree, functionTraits } from '../../../engine/index.ts';
+import { type Datum, type Expression, functionTraits, tryEvaluate } from '../../../engine/index.ts';
 import { PLAIN_EVALUATION } from '../../statement/sessionless-evaluation.ts';
 
 /** Computing a string or a document could take long. */
@@ -13,7 +13,7 @@ function isOverLiterals(expression: Expression): boolean {
   return isCheap && volatility === 'immutable' && expression.args.every(isOverLiterals);
 }
 
-/** Returns undefined if the expression has other operands, or if it warns or fails. */
+/** Returns undefined if the expression has other operands, or if it fails. */
 export function evaluateNumber(expression: Expression): Datum | undefined {
-  return isOverLiterals(expression) ? evaluateIfWarningFree(expression, PLAIN_EVALUATION) : undefined;
+  return isOverLiterals(expression) ? tryEvaluate(expression, PLAIN_EVALUATION) : undefined;
 }
