@@ -9,16 +9,23 @@ function isAlteration({ sql }: Case): boolean {
   return sql.startsWith('ALTER TABLE ');
 }
 
+/** Returns a match with the name and the type of each column in the output of SHOW CREATE TABLE. */
+function columnsOf(definition: string): readonly RegExpExecArray[] {
+  return [...definition.matchAll(/[(,] [`"](\S+)[`"] ([a-z]+)/g)];
+}
+
 /** ALTER TABLE and INSERT report a NULL or a long string with different errors. */
-function isSameRefusal(left: string, right: string, { sql, rowsBefore }: Case): boolean {
+function isSameRefusal(left: string, right: string, { sql, ours, tables, rowsBefore = [] }: Case): boolean {
   const numbers = [left, right].map(numberOf).sort().join();
   const columnOf = (message: string): string | undefined => /[Cc]olumn '(.+?)'/.exec(message)?.[1];
   if (numbers === '1265,1406') return left.replace(/.* for /, '') === right.replace(/.* for /, '');
-  const hasNull = rowsBefore?.some((row) => row.includes(null)) ?? true;
   const columns = [left, right].flatMap((message) => columnOf(message) ?? []);
+  const [, renamed] = new RegExp(`CHANGE (\\S+) ${columns[0]} `).exec(sql) ?? [];
+  const position = columnsOf(tables).findIndex(([, name]) => name === (renamed ?? columns[0]));
   return (
     /^(1048,1138|1048,1265|1138,1265)$/.test(numbers) &&
-    hasNull &&
+    numberOf(ours) !== 1048 &&
+    rowsBefore.some((row) => row[position] === null) &&
     new Set(columns).size === 1 &&
     new RegExp(` ${columns[0]} \\S+( \\w+)* NOT NULL`).test(sql)
   );
@@ -75,7 +82,7 @@ export const ALTERATION_EXCUSES: readonly Excuse[] = [
     kind: 'alter-null-timestamp',
     holds: ({ sql, tables, ours, theirs, rowsBefore = [] }) => {
       const [, column = ''] = /(?:MODIFY|CHANGE) (\S+)(?: \S+)? TIMESTAMP NOT NULL/.exec(sql) ?? [];
-      const columns = [...tables.matchAll(/[(,] [`"](\S+)[`"] ([a-z]+)/g)];
+      const columns = columnsOf(tables);
       const position = columns.findIndex(([, name, type]) => name === column && type === 'timestamp');
       const isChecked = ([, name, type]: RegExpExecArray): boolean =>
         /^(datetime|time)/.test(type!) && new RegExp(` CHECK .*[\`"]${name}[\`"]`).test(tables);

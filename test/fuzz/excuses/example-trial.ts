@@ -98,7 +98,10 @@ export async function tryExample({ ours, theirs }: Servers, example: Example): P
 
   const inquiry = await judgeAnswer(answers.ours, servers.ours);
   const accepted = inquiry.isExcused ? [inquiry.acceptedFalsification() ?? []].flat() : [];
-  const falsified = falsifications(answers.ours, answers.theirs, true);
+  const falsified = [
+    ...falsifications(answers.ours, answers.theirs, true),
+    ...(example.rejected ?? []).map((value) => ({ name: `${value}`, answer: { ...answers.ours, rows: [[value]] } })),
+  ];
   for (const { name, answer } of falsified)
     if ((await judgeAnswer(answer, withFault(servers.ours, name))).isExcused) accepted.push(name);
   return { verdicts: inquiry.verdicts, tried: falsified.map(({ name }) => name), accepted };

@@ -13,6 +13,8 @@ export interface Example {
   readonly conditions?: Partial<Conditions>;
   /** The collation of the database. */
   readonly collation?: string;
+  /** Plausible results of a query with one value that the excuse must reject, besides the usual falsifications. */
+  readonly rejected?: readonly (string | null)[];
 }
 
 const LENIENT = { sqlMode: [] };
@@ -107,7 +109,24 @@ const RESULTS: readonly Example[] = [
   {
     kind: 'order-of-sum',
     sql: 'SELECT {SUM(DISTINCT {t1.c1})} FROM r1 t1',
-    table: ['c1 DOUBLE', '1e300', '-1e300', '3.5'],
+    table: ['c1 DOUBLE', '1e17', '-1e17', '3.5', '70', '70', '0.25'],
+    // The sum is 73.75. These lack a row, count one twice, or lack all.
+    rejected: ['73.5', '70.25', '3.75', '1e17', '143.75', '0', null],
+  },
+  {
+    kind: 'order-of-sum',
+    sql: 'SELECT t1.c2 FROM r1 t1 GROUP BY t1.c2 HAVING {SUM(DISTINCT {t1.c1})} > 1',
+    table: ['c1 DOUBLE, c2 INT', '1e300, 1', '-1e300, 1', '3.5, 1', '0.5, 2'],
+  },
+  {
+    kind: 'number-beyond-bigint',
+    sql: 'SELECT {BIT_OR({t1.c1})} FROM r1 t1',
+    table: ['c1 VARCHAR(20)', "'11111111111111111111'"],
+  },
+  {
+    kind: 'result-read-as-other-type',
+    sql: 'SELECT {MAX({0x41}) - MIN({t1.c1})} FROM r1 t1',
+    table: ['c1 DECIMAL(10,2)', '1.5'],
   },
   { kind: 'year-zero-in-sum', sql: "SELECT {SUBDATE({DATE'0001-01-01'}, {1})}" },
   { kind: 'zero-in-date', sql: "SELECT {DATE_FORMAT({1000}, '%W')}" },

@@ -24,6 +24,8 @@ import {
 import { castTypeOf } from './temporal.ts';
 
 const isMember = hasType(/^(ENUM|SET)/);
+const isHexLiteral = ({ sql }: Subexpression): boolean => /^(0x|[bX]')/.test(sql);
+const isHugeStringColumn = (one: Subexpression): boolean => one.isColumn && isText(one) && hasValue(/^ *\d{19}/)(one);
 
 /** Returns the template with IN or BETWEEN written as comparisons. Other templates stay as they are. */
 function asComparisons(one: Subexpression): string {
@@ -213,6 +215,12 @@ export const OPERAND_EXCUSES: readonly Excuse[] = [
     ({ template }) => template.replace('{0}', '({0}) + 0'),
   ),
   rewriting(
+    'result-read-as-other-type',
+    ({ shape, operands }) => /^M(IN|AX)\(/.test(shape) && operands.some(isHexLiteral),
+    // In MySQL the extreme of such a literal is a string that still has the scale of an integer.
+    (one) => wrapOperands(one, isHexLiteral, (text) => `CONCAT(${text})`),
+  ),
+  rewriting(
     'quote-of-null',
     ({ shape }) => shape === 'QUOTE(?)',
     () => "IF(({0}) IS NULL, 'NULL', QUOTE({0}))",
@@ -276,6 +284,12 @@ export const OPERAND_EXCUSES: readonly Excuse[] = [
       const template = one.template.replace(/^\{0\}->(.*)/, 'JSON_EXTRACT({0}, $1)');
       return wrapOperands({ ...one, template }, isMember, (text) => `CONCAT(${text})`);
     },
+  ),
+  rewriting(
+    'number-beyond-bigint',
+    ({ operands }) => operands.some(isHugeStringColumn),
+    // MySQL reads a column as a signed integer, and any other string as an unsigned one.
+    (one) => wrapOperands(one, isHugeStringColumn, (text) => `CONCAT(${text})`),
   ),
   { kind: 'quantified-comparison', forms: asSearches },
   rewriting('last-digit', ({ shape }) => TRANSCENDENTAL.test(shape), withOwnLastDigits),

@@ -3,6 +3,7 @@
 import type { Answer } from '../answers.ts';
 import { type Answers, type Root, type Subexpression, withDescendants } from '../evidence.ts';
 import type { AnalyzedStatement, Excuse } from './excuse.ts';
+import { withOrderedSums } from './ordered-sums.ts';
 import {
   hasNull,
   hasType,
@@ -116,6 +117,7 @@ const NEEDS_DAY_NUMBER =
 
 export const PLAN_EXCUSES: readonly Excuse[] = [
   { kind: 'skipped-error', statements: withoutFailingParts },
+  { kind: 'order-of-sum', statements: withOrderedSums },
   {
     kind: 'optimized-condition',
     forms: ({ template }) => (template.includes('RAND()') ? [] : [opaque(template)]),

@@ -2,7 +2,7 @@
 
 import type { Subexpression } from '../evidence.ts';
 import type { Excuse } from './excuse.ts';
-import { choicesOf, hasNull, hasType, hasValue, is, isTemporal } from './subexpressions.ts';
+import { choicesOf, hasNull, hasType, hasValue, is, isTemporal, rewriting } from './subexpressions.ts';
 import { partsOfColumn, readsComputedTime } from './values.ts';
 
 /** `change` matches Shoal's type family and MySQL's, joined by ` to `. */
@@ -19,13 +19,23 @@ function typeExcuse(kind: string, change: RegExp, fits: (parts: readonly Subexpr
   };
 }
 
+function negates(test: (operand: Subexpression) => boolean): (one: Subexpression) => boolean {
+  return ({ shape, isConstant, operands }) => isConstant && shape === '-?' && operands.some(test);
+}
+
+const MAX_NAME_BYTES = 255;
+const withoutEmojis = (text: string): string => text.replaceAll('😀', '?');
+
 export const TYPE_EXCUSES: readonly Excuse[] = [
   {
     kind: 'long-column-name',
     holds: ({ aspect, sql, ours, theirs }) => {
-      if (aspect !== 'columns' || !sql.includes('😀')) return false;
-      const [own, other] = [ours.replaceAll('😀', '?'), theirs].map((column) => /^(.{200,}): (.*)$/s.exec(column));
-      return own?.[2] === other?.[2] && other?.[1]?.startsWith(own?.[1] ?? '') === true;
+      const [, name, family] = /^(.*): (.*)$/s.exec(theirs) ?? [];
+      const start = name === undefined ? -1 : withoutEmojis(sql).indexOf(name);
+      if (aspect !== 'columns' || start < 0) return false;
+      const text = [...sql].slice(start, start + (name?.length ?? 0)).join('');
+      const { read } = new TextEncoder().encodeInto(text, new Uint8Array(MAX_NAME_BYTES));
+      return withoutEmojis(ours) === `${withoutEmojis(text.slice(0, read))}: ${family}`;
     },
   },
   typeExcuse(
@@ -36,19 +46,12 @@ export const TYPE_EXCUSES: readonly Excuse[] = [
   typeExcuse('bit-beside-null', /^type 16 to integer$/, (parts) =>
     parts.some((one) => choicesOf(one).some(is('bit')) && choicesOf(one).some(is('null'))),
   ),
-  typeExcuse(
+  rewriting(
     'negated-temporal',
-    /^(integer|decimal) to floating-point$/,
-    (parts) => parts.some(({ shape }) => /^(-\?|ABS\(\?\))$/.test(shape)) && parts.some(isTemporal),
+    ({ shape, operands }) => /^(-\?|ABS\(\?\))$/.test(shape) && operands.some(isTemporal),
+    ({ template }) => template.replace('{0}', '({0} + 0)'),
   ),
-  typeExcuse('type-of-number', /^(integer|decimal|floating-point) to (integer|decimal|floating-point)$/, (parts) =>
-    parts.some((one) => {
-      const {
-        shape,
-        isConstant,
-        operands: [operand],
-      } = one;
-      return readsComputedTime(one) || (isConstant && shape === '-?' && (hasValue(/^-/)(operand) || hasNull(operand!)));
-    }),
-  ),
+  typeExcuse('type-of-number', /^integer to decimal$/, (parts) => parts.some(negates(hasValue(/^-\d+$/)))),
+  typeExcuse('type-of-number', /^decimal to integer$/, (parts) => parts.some(negates(hasNull))),
+  typeExcuse('type-of-number', /^(integer to decimal|decimal to integer)$/, (parts) => parts.some(readsComputedTime)),
 ];

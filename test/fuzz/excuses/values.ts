@@ -3,7 +3,7 @@
 import { decoded, isSameValue, type Row, sortedRows } from '../answers.ts';
 import { type Subexpression, withDescendants } from '../evidence.ts';
 import type { Case, Excuse } from './excuse.ts';
-import { hasType, hasValue, is, isText, reaches, valuesOf } from './subexpressions.ts';
+import { hasType, hasValue, is, isText, valuesOf } from './subexpressions.ts';
 import { mixesTemporal } from './temporal.ts';
 
 type Normalize = (value: string) => string;
@@ -49,34 +49,6 @@ function foldString(value: string): string {
     .normalize('NFD')
     .replace(/\p{M}| +(?=,|$)/gu, '')
     .toUpperCase();
-}
-
-/** A DOUBLE of this size has no room for a fraction. */
-const HUGE = 2 ** 52;
-/** The sums of a longer list of values are not enumerated. */
-const MAX_SUMS = 2 ** 16;
-
-/** Returns the sums of all selections of the values. */
-function partialSums(values: readonly number[]): ReadonlySet<string> {
-  const sums = new Set([0]);
-  for (const value of values) if (sums.size < MAX_SUMS) for (const sum of [...sums]) sums.add(sum + value);
-  return new Set([...sums].map((sum) => sum.toPrecision(6)));
-}
-
-/**
- * A huge floating-point value absorbs what is added to it. So if its negation follows, the sum is that of only some of
- * the other values. A variance of huge values loses its last digits.
- */
-function orderOfSumNormalizer(parts: readonly Subexpression[]): Normalize | undefined {
-  const operandsOf = (pattern: RegExp, least: number): readonly Subexpression[] =>
-    parts.flatMap(({ shape, operands }) => (pattern.test(shape) ? operands.filter(reaches(least)) : []));
-  if (operandsOf(/^(STD|VAR_SAMP)\(/, Math.sqrt(HUGE)).length > 0) return (value) => Number(value).toPrecision(9);
-  const values = operandsOf(/^SUM\(/, HUGE)
-    .filter(hasType(/^(FLOAT|DOUBLE)/))
-    .flatMap(({ theirs }) => theirs.rows.map(([value]) => Number(value)));
-  if (!values.some((value) => value >= HUGE && values.includes(-value))) return undefined;
-  const sums = partialSums(values.filter((value) => Math.abs(value) < HUGE));
-  return (value) => (sums.has(Number(value).toPrecision(6)) ? 'a partial sum' : value);
 }
 
 const NOTATIONS: readonly Notation[] = [
@@ -156,7 +128,6 @@ const NOTATIONS: readonly Notation[] = [
       return isAmbiguous ? foldString : undefined;
     },
   },
-  { kind: 'order-of-sum', normalizer: orderOfSumNormalizer },
   {
     kind: 'binary-type-in-json',
     normalizer: (parts) =>
