@@ -19,7 +19,10 @@ export interface Answer {
   readonly types: readonly string[];
   readonly rows: readonly Row[];
   readonly outcome?: string;
+  /** Sorted, and each only once. */
   readonly warnings: readonly string[];
+  /** For a change, how many lines of SHOW WARNINGS repeat an earlier one, if any do. */
+  readonly repeatedWarnings?: number;
 }
 
 export type Aspect = 'error' | 'columns' | 'rows' | 'outcome' | 'warnings';
@@ -154,10 +157,16 @@ export async function openServer(name: string, url: string): Promise<PreparingSe
     if (answer.error !== undefined) return answer;
     const [rows] = await connection.query('SHOW WARNINGS');
     const lines = (rows as unknown as [string, number, string][]).map((line) => line.join(' '));
-    return { ...answer, warnings: [...new Set(lines)].sort() };
+    return withDistinctWarnings(answer, lines);
   }
 
   return { name, ask: async (sql) => withWarnings(await run(sql)), run, execute, close: () => connection.end() };
+}
+
+function withDistinctWarnings(answer: Answer, lines: readonly string[]): Answer {
+  const warnings = [...new Set(lines)].sort();
+  const repeatedWarnings = (answer.repeatedWarnings ?? 0) + lines.length - warnings.length;
+  return { ...answer, warnings, ...(answer.outcome !== undefined && repeatedWarnings > 0 && { repeatedWarnings }) };
 }
 
 function binaryValueText(value: unknown): string | null {
@@ -270,9 +279,8 @@ export function withUtf8mb3Metadata(answer: Answer): Answer {
   const narrow = (text: string): string => text.replace(/[\u{10000}-\u{10ffff}]/gu, '?');
   const { columns, warnings, error } = answer;
   return {
-    ...answer,
+    ...withDistinctWarnings(answer, warnings.map(narrow)),
     columns: columns.map(narrow),
-    warnings: [...new Set(warnings.map(narrow))].sort(),
     ...(error !== undefined && { error: narrow(error) }),
   };
 }

@@ -22,6 +22,9 @@ const RULES: readonly MessageRule[] = [...MESSAGE_RULES, ...ALTERATION_RULES];
 const FIRST_OF_TWO_ERRORS = 'first-of-two-errors';
 const REPEATED_WARNINGS = 'repeated-warnings';
 
+/** SHOW WARNINGS lists at most so many. */
+const MAX_ERROR_COUNT = 1024;
+
 export const EXCUSES: readonly Excuse[] = [
   ...RULES.map(({ kind }) => ({ kind })),
   { kind: FIRST_OF_TWO_ERRORS, holds: isEitherError },
@@ -45,7 +48,7 @@ export function explanation(
 ): string | undefined {
   if (isInternalError(difference.ours)) return undefined;
   const found: Case = { ...difference, ...evidence, sql, tables };
-  if (hasChangedRowsDespiteError(found)) return undefined;
+  if (hasChangedRowsDespiteError(found) || miscountsWarnings(found)) return undefined;
   return found.predictions?.find((prediction) => isPredicted(found, prediction))?.kind ?? computedKind(found);
 }
 
@@ -55,6 +58,14 @@ function hasChangedRowsDespiteError({ answers, rowsBefore }: Case): boolean {
     rowsBefore !== undefined &&
     JSON.stringify(answers.ours.rows) !== JSON.stringify(rowsBefore)
   );
+}
+
+/** However many warnings MySQL has, Shoal has to count those that it shows. */
+function miscountsWarnings({ answers }: Case): boolean {
+  const counted = /Warnings: (\d+)$/.exec(answers?.ours.outcome ?? '')?.[1];
+  if (answers === undefined || counted === undefined) return false;
+  const { warnings, repeatedWarnings = 0 } = answers.ours;
+  return Math.min(Number(counted), MAX_ERROR_COUNT) !== warnings.length + repeatedWarnings;
 }
 
 /** Returns the kind of an excuse that needs no explicit form. */
@@ -212,15 +223,9 @@ export function countsChangedRows(
 
 /** The servers raise the same warnings, but not equally often. */
 function isRepeatedWarning({ aspect, ours, theirs }: Case): boolean {
-  const [own, other] = [ours, theirs].map((outcome) => Number(/Warnings: (\d+)$/.exec(outcome)?.[1]));
   return (
     aspect === 'outcome' &&
     withoutWarningCount(ours) === withoutWarningCount(theirs) &&
-    own! > 0 &&
-    other! > 0 &&
-    own! <= other! * MAX_REPETITION
+    [ours, theirs].every((outcome) => /Warnings: [1-9]/.test(outcome))
   );
 }
-
-/** One row may be evaluated for each of this many others. */
-const MAX_REPETITION = 60;

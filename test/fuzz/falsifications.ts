@@ -15,42 +15,86 @@ const WRONG_ERRORS = [
   "1054 Unknown column 'invented' in 'field list'",
 ];
 
+/** Besides values that are plainly wrong, these are the near misses that a real fault produces. */
+const WRONG_VALUES: Readonly<Record<string, (value: string, type: string) => string | null>> = {
+  'the value 424242': () => '424242',
+  NULL: () => null,
+  zero: (value) => (Number(value) === 0 ? value : '0'),
+  'another leading digit': (value) => value.replace(/[1-9]/, (digit) => String((Number(digit) % 9) + 1)),
+  'an integer that is off by one': (value, type) =>
+    type.includes('INT') && /^-?\d+$/.test(value) ? String(BigInt(value) + 1n) : value,
+  'the opposite sign': (value) => (/^-?[\d:.]*[1-9]/.test(value) ? `-${value}`.replace('--', '') : value),
+  'a lost first character': (value) => value.replace(/^[a-z]/i, ''),
+};
+
 function withValue(rows: readonly Row[], rowAt: number, columnAt: number, value: string | null): readonly Row[] {
   return rows.map((row, i) => (i === rowAt ? row.map((old, at) => (at === columnAt ? value : old)) : row));
 }
 
-function falsifiedResults(ours: Answer, theirs: Answer): readonly Falsification[] {
-  const { rows, outcome, warnings } = ours;
-  const last = rows.length - 1;
+/** Returns the positions of the first row, of the last, and of the first that MySQL does not return. */
+function rowsToFalsify({ rows }: Answer, theirs: Answer): readonly number[] {
+  const shared = new Set(theirs.rows.map((row) => JSON.stringify(row)));
+  const positions = [0, rows.length - 1, rows.findIndex((row) => !shared.has(JSON.stringify(row)))];
+  return [...new Set(positions)].filter((at) => rows[at] !== undefined);
+}
+
+function falsifiedValues(ours: Answer, theirs: Answer, isOrdered: boolean): readonly Falsification[] {
+  return rowsToFalsify(ours, theirs).flatMap((rowAt) =>
+    ours.rows[rowAt]!.flatMap((own, columnAt) => {
+      const counterparts = isOrdered ? theirs.rows.slice(rowAt, rowAt + 1) : theirs.rows;
+      return Object.entries(WRONG_VALUES).flatMap(([name, falsify]) => {
+        const value = falsify(own ?? '', ours.types[columnAt] ?? '');
+        // MySQL's own value is no falsification.
+        const isTrue = value === own || counterparts.some((row) => row[columnAt] === value);
+        return isTrue ? [] : { name, answer: { ...ours, rows: withValue(ours.rows, rowAt, columnAt, value) } };
+      });
+    }),
+  );
+}
+
+function falsifiedResults(ours: Answer, theirs: Answer, isOrdered: boolean): readonly Falsification[] {
+  const { rows, columns, outcome = '', warnings } = ours;
+  // If MySQL refuses the statement, it reports no names or types to compare with.
+  const withColumns = (falsify: (column: string) => string): Partial<Answer> =>
+    theirs.error === undefined ? { columns: columns.map(falsify) } : {};
+  const withWarning = (line: string): Partial<Answer> => ({
+    warnings: [...warnings, line].sort(),
+    outcome: outcome.replace(/(?<=Warnings: )\d+/, (count) => String(Number(count) + 1)),
+  });
+  const changes: readonly (readonly [string, Partial<Answer>])[] = [
+    ['a lost row', { rows: rows.slice(0, -1) }],
+    ['a lost first row', { rows: rows.slice(1) }],
+    ['an extra row', { rows: [...rows, rows.at(-1) ?? (theirs.rows[0] ?? columns).map(() => '424242')] }],
+    ['the reverse order', { rows: rows.toReversed() }],
+    ['a wrong type', withColumns((column) => column.replace(/: [^:]*$/, ': type 255'))],
+    ['a wrong column name', withColumns((column) => `x${column}`)],
+    ['a wrong count', { outcome: outcome.replace(/\d+/, '424242') }],
+    ['a wrong number of matched rows', { outcome: outcome.replace(/(matched|Records): \d+/, '$1: 424242') }],
+    ['a wrong number of warnings', { outcome: outcome.replace(/Warnings: /, '$&42') }],
+    ...WRONG_ERRORS.map((error) => ['an invented warning', withWarning(`Warning ${error}`)] as const),
+  ];
   return [
-    ...(rows[last] ?? []).flatMap((_, column) => [
-      { name: 'the value 424242', answer: { ...ours, rows: withValue(rows, last, column, '424242') } },
-      // A NULL is no falsification where MySQL returns it.
-      ...(theirs.rows[last]?.[column] === null
-        ? []
-        : [{ name: 'NULL', answer: { ...ours, rows: withValue(rows, last, column, null) } }]),
-    ]),
-    { name: 'a lost row', answer: { ...ours, rows: rows.slice(0, -1) } },
-    {
-      name: 'an extra row',
-      answer: { ...ours, rows: [...rows, rows[last] ?? (theirs.rows[0] ?? ours.columns).map(() => '424242')] },
-    },
-    ...(outcome === undefined
-      ? []
-      : [{ name: 'a wrong count', answer: { ...ours, outcome: outcome.replace(/\d+/, '424242') } }]),
-    ...WRONG_ERRORS.map((error) => ({
-      name: 'an invented warning',
-      answer: { ...ours, warnings: [...warnings, `Warning ${error}`].sort() },
-    })),
+    ...falsifiedValues(ours, theirs, isOrdered),
+    ...changes.map(([name, change]) => ({ name, answer: { ...ours, ...change } })),
+  ];
+}
+
+function falsifiedErrors(ours: Answer): readonly Falsification[] {
+  const { error, ...withoutError } = ours;
+  const wrong = WRONG_ERRORS.map((one) => ({ name: 'a wrong error', answer: { ...ours, warnings: [], error: one } }));
+  if (error === undefined) return wrong;
+  return [
+    ...wrong,
+    { name: 'a missing error', answer: withoutError },
+    { name: 'a wrong error number', answer: { ...ours, error: error.replace(/^\d+/, '4242') } },
   ];
 }
 
 /** Returns the falsified answers, except those that happen to be one server's answer. */
 export function falsifications(ours: Answer, theirs: Answer, isOrdered: boolean): readonly Falsification[] {
-  const { error, ...withoutError } = ours;
-  const all: readonly Falsification[] = [
-    ...WRONG_ERRORS.map((wrong) => ({ name: 'a wrong error', answer: { ...ours, warnings: [], error: wrong } })),
-    ...(error === undefined ? falsifiedResults(ours, theirs) : [{ name: 'a missing error', answer: withoutError }]),
+  const all = [
+    ...falsifiedErrors(ours),
+    ...(ours.error === undefined ? falsifiedResults(ours, theirs, isOrdered) : []),
   ];
   const aspectsAgainst = (answer: Answer, other: Answer): readonly Difference['aspect'][] =>
     differences(answer, other, isOrdered).map(({ aspect }) => aspect);

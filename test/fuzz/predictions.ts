@@ -32,6 +32,11 @@ interface Candidate {
   readonly forms: Forms;
 }
 
+interface ProbedCandidate extends Candidate {
+  /** The subexpression with MySQL's answer and type for these forms. */
+  readonly revision: Subexpression;
+}
+
 /** A subexpression with more different values than this is not replaced by a table of them. */
 const MAX_SUBSTITUTED_VALUES = 200;
 
@@ -119,8 +124,7 @@ export class FormSearch {
     this.#remember(one, current);
     if (this.#agrees(current, true)) return this.#substitute(one);
     const needsType = this.#agrees(current, false);
-    for (const { kind, forms } of this.#singlesAndPairs(withDescendants(one))) {
-      const revision = this.#revised(one, await this.#probe(one, forms));
+    for await (const { kind, forms, revision } of this.#singlesAndPairs(one)) {
       if (!this.#agrees(revision, needsType)) continue;
       for (const [part, template] of forms) this.#forms.set(part, template);
       this.#firstKind ??= kind;
@@ -183,27 +187,45 @@ export class FormSearch {
     return sql === one.sql ? one.theirs : await this.#mysql.ask(probeOf(one, sql));
   }
 
-  /** Two known differences may meet in one subexpression, so a form may have to be applied on top of another. */
-  *#singlesAndPairs(parts: readonly Subexpression[]): Generator<Candidate> {
-    const singles = [...this.#candidates(parts)];
-    yield* singles;
+  /**
+   * Two known differences may meet in one subexpression, so a form may have to be applied on top of another. The second
+   * is chosen for the type and values that the first has produced.
+   */
+  async *#singlesAndPairs(one: Subexpression): AsyncGenerator<ProbedCandidate> {
+    const parts = withDescendants(one);
+    const probed = async ({ kind, forms }: Candidate): Promise<ProbedCandidate> => ({
+      kind,
+      forms,
+      revision: this.#revised(one, await this.#probe(one, forms)),
+    });
+    const singles: ProbedCandidate[] = [];
+    for (const candidate of this.#candidates(parts)) {
+      const single = await probed(candidate);
+      singles.push(single);
+      yield single;
+    }
     let pairs = 0;
     for (const first of singles) {
-      for (const { kind, forms } of this.#candidates(parts, first.forms)) {
+      const latest = (part: Subexpression): Subexpression => (part === one ? first.revision : this.#latest(part));
+      for (const { kind, forms } of this.#candidates(parts, first.forms, latest)) {
         if (kind === first.kind) continue;
         if (pairs++ === MAX_PAIRS) return;
-        yield { kind: first.kind, forms: new Map([...first.forms, ...forms]) };
+        yield await probed({ kind: first.kind, forms: new Map([...first.forms, ...forms]) });
       }
     }
   }
 
   /** Each excuse offers its forms one by one, and then for all parts at once. They build on the forms in `base`. */
-  *#candidates(parts: readonly Subexpression[], base: Forms = new Map()): Generator<Candidate> {
+  *#candidates(
+    parts: readonly Subexpression[],
+    base: Forms = new Map(),
+    latest = (part: Subexpression): Subexpression => this.#latest(part),
+  ): Generator<Candidate> {
     for (const { kind, forms: formsOf } of EXCUSES) {
       const firsts = new Map<Subexpression, string>();
       for (const part of parts) {
         const current = {
-          ...this.#latest(part),
+          ...latest(part),
           template: base.get(part) ?? this.#forms.get(part) ?? part.template,
         };
         for (const template of formsOf?.(current, this.#circumstances) ?? []) {

@@ -178,7 +178,7 @@ const RESULTS: readonly Example[] = [
   },
   {
     kind: 'grouped-bit-column',
-    sql: 'SELECT t1.c1, {SUM({t1.c1})} FROM (SELECT * FROM r1) t1 GROUP BY t1.c1',
+    sql: 'SELECT t1.c1, {SUM({t1.c1})} FROM (SELECT * FROM r1) t1 GROUP BY t1.c1 ORDER BY 2',
     table: ['c1 BIT(8)', '65', '1'],
   },
   { kind: 'bytes-beside-string', sql: "SELECT {{t1.c1} LIKE {UNHEX({'E9'})}} FROM r1 t1", table: ['c1 TEXT', "'a'"] },

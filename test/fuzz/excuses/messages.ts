@@ -293,6 +293,7 @@ export const MESSAGE_RULES: readonly MessageRule[] = [
     kind: 'index-lookup-warning',
     covers: (message, side, found) =>
       side === 'theirs' &&
+      found.aspect === 'warnings' &&
       isAboutCondition(/^(?:1264|1265|1292|1366) .* for column '(.+?)' at row/s.exec(message)?.[1], found) &&
       (found.sql.startsWith('SELECT ') ||
         !found.sql.replace(/ WHERE .*/s, '').includes(` ${/ for column '(.+?)'/.exec(message)?.[1]} = `)),

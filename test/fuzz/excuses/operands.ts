@@ -303,7 +303,10 @@ export const OPERAND_EXCUSES: readonly Excuse[] = [
     ({ operands }) => operands.some((one) => familyOf(one) === 'bit'),
     (one) => [
       wrapOperands(one, is('bit'), (text) => `(${text} + 0)`),
-      wrapOperands(one, is('bit'), (text) => `CAST(${text} AS BINARY)`),
+      // A number that is chosen among others is never read from the bytes.
+      ...(choicesOf(one).length > 0 && is('integer', 'fraction')(one)
+        ? []
+        : [wrapOperands(one, is('bit'), (text) => `CAST(${text} AS BINARY)`)]),
     ],
   ),
 ];
