@@ -5,11 +5,13 @@ export type { Charset, Collation } from './charset/collation.ts';
 export {
   allCollations,
   binaryCollation,
+  COMPLETE_CHARSETS,
   defaultCollation,
   findCollation,
   hasEastAsianTailoring,
   legacyCollationVariant,
   systemCollation,
+  UNICODE_CHARSETS,
 } from './charset/collations.ts';
 export { hasPinyinOrder } from './charset/pinyin-order.ts';
 export { replaceUnmappedCodes } from './charset/unmapped-codes.ts';

@@ -64,6 +64,11 @@ export interface StringChecks {
    * `isTolerated`, the characters are kept, and only strict compatibility refuses them.
    */
   requireEncodable(operand: Expression, collation: Collation, mixError: () => SqlError, isTolerated: boolean): void;
+  /**
+   * Withdraws that tolerance from the literals and parameters inside a string that is compared in `collation`, or
+   * converted to bytes if it is binary, because the characters would be read as question marks.
+   */
+  requireExact(operand: Expression, collation: Collation): void;
   /** Returns whether the value is unknown until it is computed, so that `requireEncodable` cannot check it. */
   isComputed(operand: Expression): boolean;
   /** Returns the collation that a value of a stored program takes to resolve an illegal mix. */

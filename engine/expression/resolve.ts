@@ -31,5 +31,12 @@ export function resolveFunction(name: string, args: readonly Expression[], optio
   }
   refuseGeometries(name, args);
   const overload = args.some(isVector) ? overloadForVectors(definition) : definition;
-  return deriveComputedScale(overload.resolve(args, options));
+  const resolved = overload.resolve(args, options);
+  requireExactBytes(resolved, options);
+  if (resolved.kind === 'call') for (const arg of resolved.args) requireExactBytes(arg, options);
+  return deriveComputedScale(resolved);
+}
+
+function requireExactBytes(expression: Expression, { strings }: ResolveOptions): void {
+  if (expression.type.class === 'bytes') strings?.requireExact(expression, expression.type.collation);
 }

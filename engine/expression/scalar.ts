@@ -30,6 +30,7 @@ import type {
 import type { EvaluationContext } from './evaluation-context.ts';
 import { type CallExpression, callOf, type Expression, isAnyNullable } from './expression.ts';
 import type { FunctionTraits } from './function-traits.ts';
+import { isTextual } from './functions/type-groups.ts';
 import { withNullable } from './result-types.ts';
 
 export interface ScalarSpec<K extends readonly ArgumentKind[]> {
@@ -185,13 +186,8 @@ function resolveWithArgumentKinds(
       : castTo(arg, kindOf(i), shape.collation),
   );
   const type = typeof rule === 'function' ? rule({ args: converted, originals: args, ...shape, options }) : rule;
-  return {
-    kind: 'call',
-    name,
-    args: converted,
-    type,
-    coercibility: texts.length > 0 && !isCoercible ? shape.coercibility : undefined,
-  };
+  const inherits = texts.length > 0 && !isCoercible && isTextual(type.class);
+  return { kind: 'call', name, args: converted, type, coercibility: inherits ? shape.coercibility : undefined };
 }
 
 /** Chooses the `lift` function for the argument count. The body sees byte arrays as binary strings. */

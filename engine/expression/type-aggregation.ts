@@ -16,6 +16,7 @@ import { precisionOf } from './functions/arithmetic-types.ts';
 import { isNumeric, isTemporal } from './functions/type-groups.ts';
 import {
   bigintType,
+  byteLength,
   datetimeType,
   decimalType,
   doubleType,
@@ -40,7 +41,8 @@ export function aggregateTypes(
   const nonString = aggregateNonStrings(values.map((value) => value.type));
   if (nonString !== undefined) return { type: withNullable(nonString, nullable) };
   const { collation, coercibility } = aggregateCollations(values, operation, options, false);
-  const length = values.reduce((longest, value) => Math.max(longest, textLength(value.type)), 0);
+  const lengthOf = collation.charset === 'binary' ? byteLength : textLength;
+  const length = values.reduce((longest, value) => Math.max(longest, lengthOf(value.type)), 0);
   const type = stringType(length, collation);
   const isLarge = type.name.startsWith('var') && values.some((value) => /text|blob/.test(value.type.name));
   const name = type.class === 'bytes' ? 'blob' : 'text';

@@ -113,6 +113,8 @@ export function resolveAggregate(
   if (args.some(isVector) && requiresNumericArguments(canonical)) throw sqlErrors.wrongArguments(canonical);
   const minMax = canonical === 'min' || canonical === 'max' || canonical === 'any_value';
   const distinct = (options.distinct === true || name === 'approx_count_distinct') && !minMax;
+  if (distinct || canonical === 'min' || canonical === 'max')
+    for (const arg of args) resolve.strings?.requireExact(arg, arg.type.collation);
   const rounded = distinct ? args.map(roundedToDeclaredScale) : args;
   const isSorted = canonical === 'group_concat' && (distinct || (options.orderBy?.length ?? 0) > 0);
   const { args: converted, type } = resolveSignature(

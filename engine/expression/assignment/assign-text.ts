@@ -69,8 +69,11 @@ function decodeInColumnCharset(binary: string, to: FieldType, site: AssignmentSi
   const text = to.charset.decodeExactly(bytes);
   if (text !== undefined) return text;
   const valid = validPrefixBytes(to.charset, bytes);
+  const prefix = to.charset.decode(bytes.subarray(0, valid)) ?? '';
+  // Bytes beyond the column's length are only too many. The appended character makes the caller report that.
+  if (byteLimit(to) === undefined && characterCount(prefix) >= to.length) return `${prefix}?`;
   reportBadString(bytes.subarray(valid), site);
-  return to.charset.decode(bytes.subarray(0, valid)) ?? '';
+  return prefix;
 }
 
 /**

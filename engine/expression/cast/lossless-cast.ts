@@ -30,6 +30,7 @@ export function castToTextLossless(expression: Expression, collation: Collation)
 
 /** Converts an operand of a comparison, in which a lost character would match a question mark. */
 export function castComparedText(operand: Expression, collation: Collation, options: ResolveOptions): Expression {
+  options.strings?.requireExact(operand, collation);
   const isChecked =
     UNICODE_CHARSETS.has(operand.type.collation.charset) && options.strings?.isComputed(operand) === true;
   return isChecked ? castSearchedText(operand, collation, options) : castToText(operand, collation);
@@ -37,6 +38,7 @@ export function castComparedText(operand: Expression, collation: Collation, opti
 
 /** Like `castComparedText`, for the functions that use the collation of one argument instead of aggregating them. */
 export function castSearchedText(operand: Expression, collation: Collation, options: ResolveOptions): Expression {
+  options.strings?.requireExact(operand, collation);
   const isChecked = !UNICODE_CHARSETS.has(collation.charset) && options.strings?.isEnabled === true;
   return isChecked ? castToTextLossless(operand, collation) : castToText(operand, collation);
 }

@@ -92,7 +92,13 @@ function regexp(spec: RegexpSpec): FunctionDefinition {
       const nullable = isAnyNullable(args) || spec.name === 'regexp_substr';
       converted[0] = convertToCollation(converted[0]!, collation);
       const type = withNullable(spec.type(converted), nullable);
-      return { kind: 'call', name: spec.name, args: converted, type, coercibility };
+      return {
+        kind: 'call',
+        name: spec.name,
+        args: converted,
+        type,
+        coercibility: type.class === 'int' ? undefined : coercibility,
+      };
     },
     compile: (call, args) => compileRegexp(spec, call, args),
   };

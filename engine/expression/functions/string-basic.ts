@@ -65,7 +65,7 @@ const concat = variadic({
   traits: IMMUTABLE,
   minArgs: 1,
   kind: 'text',
-  result: textResult(({ originals }) => originals.reduce((sum, arg) => sum + lengthOf(arg), 0)),
+  result: textResult(({ args }) => args.reduce((sum, arg) => sum + lengthOf(arg), 0)),
   evaluate: (context, values) => {
     let text = '';
     for (const value of values) text += value;
@@ -91,8 +91,7 @@ const concatWs = variadicWithNulls({
   minArgs: 2,
   kind: 'text',
   result: textResult(
-    ({ originals }) =>
-      originals.slice(1).reduce((sum, arg) => sum + lengthOf(arg), 0) + (originals.length - 2) * lengthOf(originals[0]),
+    ({ args }) => args.slice(1).reduce((sum, arg) => sum + lengthOf(arg), 0) + (args.length - 2) * lengthOf(args[0]),
   ),
   evaluate: (context, [separator, ...values]) => {
     if (separator === null || separator === undefined) return null;
@@ -290,7 +289,7 @@ const insert = scalar({
   traits: IMMUTABLE,
   args: ['text', 'int', 'int', 'text'],
   followsFirst: true,
-  result: textResult(({ originals }) => lengthOf(originals[0]) + lengthOf(originals[3])),
+  result: textResult(({ args }) => lengthOf(args[0]) + lengthOf(args[3])),
   evaluate: (context, text, position, count, replacement) => {
     const start = clampCount(position);
     const total = codePointLength(text);
@@ -330,7 +329,7 @@ const replace = scalar({
   traits: IMMUTABLE,
   args: ['text', 'text', 'text'],
   followsFirst: true,
-  result: textResult(({ originals }) => lengthOf(originals[0]) * Math.max(1, lengthOf(originals[2]))),
+  result: textResult(({ args }) => lengthOf(args[0]) * Math.max(1, lengthOf(args[2]))),
   evaluate: (context, text, from, to) => {
     if (from === '') return text;
     const isLong = text.length > REPLACE_CHUNK_LENGTH || from.length > LONGEST_NATIVE_NEEDLE;
@@ -431,7 +430,7 @@ const makeSet = variadicWithNulls({
   traits: IMMUTABLE,
   minArgs: 2,
   kind: (index) => (index === 0 ? 'int' : 'text'),
-  result: textResult(({ originals }) => originals.slice(1).reduce((sum, arg) => sum + lengthOf(arg) + 1, 0)),
+  result: textResult(({ args }) => args.slice(1).reduce((sum, arg) => sum + lengthOf(arg) + 1, 0)),
   evaluate: (context, [bits, ...texts]) => {
     if (bits === null || bits === undefined) return null;
     const mask = BigInt(bits as Int);

@@ -88,7 +88,9 @@ function nestingLevelOf(own: QueryBlock, reference: ast.ColumnReference): number
 }
 
 export function bindSortItem(binder: ExpressionBinder, item: ast.OrderItem): SortItem {
-  return { expression: binder.bind(item.expression), descending: item.descending };
+  const expression = binder.bind(item.expression);
+  binder.context.strings.requireExact(expression, expression.type.collation);
+  return { expression, descending: item.descending };
 }
 
 /** An ordinal stands for the value at that position, as in GROUP_CONCAT(a, b ORDER BY 2). */

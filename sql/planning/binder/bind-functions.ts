@@ -145,6 +145,7 @@ function bindWeightString(binder: ExpressionBinder, node: ast.WeightStringFuncti
 
 function bindCast(binder: ExpressionBinder, node: ast.CastExpression): Expression {
   const [operand, type] = [castOperand(binder, node), castType(binder, node.type)];
+  if (type.class === 'bytes') binder.context.strings.requireExact(operand, type.collation);
   return resolveCast(inferTypeFromCast(binder.context, type, operand), type);
 }
 

@@ -267,6 +267,7 @@ function bindGroupBy(
     if (expression.kind === 'column' && expression.table === undefined) {
       options.block.aliases.warnIfAmbiguous(bound, expression.name.name, clause, context.warnings);
     }
+    context.strings.requireExact(bound, bound.type.collation);
     return bound;
   });
 }

@@ -5,6 +5,7 @@
  */
 
 import {
+  COMPLETE_CHARSETS,
   type Collation,
   type CollationDerivation,
   coercibilityOf,
@@ -14,6 +15,7 @@ import {
   type SqlError,
   type StringChecks,
   sqlErrors,
+  UNICODE_CHARSETS,
 } from '../../../engine/index.ts';
 import { reportTolerated } from '../../statement/compatibility.ts';
 import type { PlanCheck } from '../../statement/statement-context.ts';
@@ -27,6 +29,8 @@ export interface CheckedStatement {
 export class StatementStringChecks implements StringChecks {
   /** The uids of the columns that hold results of stored functions. */
   readonly functionResults = new Set<number>();
+  /** The literals and parameters whose characters are kept, each with the function that refuses them instead. */
+  readonly #kept = new Map<Expression, () => void>();
   readonly #statement: CheckedStatement;
   readonly #isInDefinition: () => boolean;
 
@@ -49,6 +53,8 @@ export class StatementStringChecks implements StringChecks {
     const charset = findCharset(collation.charset);
     const isLossy = (value: Datum | undefined): boolean => typeof value === 'string' && !charset?.canEncode(value);
     const instead = 'the string keeps its characters';
+    if (isTolerated && !this.isComputed(operand))
+      this.#kept.set(operand, () => this.requireEncodable(operand, collation, mixError, false));
     if (operand.kind === 'constant' && isLossy(operand.value)) {
       if (!isTolerated) throw mixError();
       this.#tolerate(mixError(), instead);
@@ -63,6 +69,18 @@ export class StatementStringChecks implements StringChecks {
       if (!isTolerated) throw error;
       reportTolerated(context, error, instead);
     });
+  }
+
+  requireExact(operand: Expression, collation: Collation): void {
+    if (this.#kept.size > 0 && !UNICODE_CHARSETS.has(collation.charset)) this.#refuseKept(operand);
+  }
+
+  #refuseKept(operand: Expression): void {
+    this.#kept.get(operand)?.();
+    if (operand.kind !== 'call') return;
+    const { class: typeClass, collation } = operand.type;
+    if (typeClass === 'bytes' || (typeClass === 'string' && !COMPLETE_CHARSETS.has(collation.charset)))
+      for (const arg of operand.args) this.#refuseKept(arg);
   }
 
   /**
