@@ -9,6 +9,7 @@ import {
   comparedOf,
   hasNull,
   hasValue,
+  hex,
   is,
   isNumber,
   isTemporal,
@@ -26,12 +27,23 @@ const COUNTERPARTS: Readonly<Record<string, string>> = {
   latin1_german2_ci: 'utf8mb4_german2_ci',
 };
 
+/** IFNULL keeps MySQL from misreading the bytes of a computed string; see `replace-inside-conversion`. */
 function inUtf8mb4(collation: string): (text: string) => string {
   const counterpart = COUNTERPARTS[collation] ?? collation.replace(/^[a-z\d]+/, 'utf8mb4');
-  return (text) => `(CONVERT(${text} USING utf8mb4) COLLATE ${counterpart})`;
+  return (text) => `(CONVERT(IFNULL(${text}, NULL) USING utf8mb4) COLLATE ${counterpart})`;
 }
 
-/** The operands are converted to utf8mb4, and get one of the collations that MySQL refuses to mix. */
+function inCollation(collation: string): (text: string) => string {
+  return (text) => `(CONVERT(IFNULL(${text}, NULL) USING ${collation.replace(/_.*/, '')}) COLLATE ${collation})`;
+}
+
+const hasNonAscii = hasValue(/[\x80-\xff]/);
+const exceedsLatin1 = hasValue(/[\xc4-\xf4]/);
+
+/**
+ * The operands get one of the collations that MySQL refuses to mix. They take the character set of a column if that
+ * loses nothing, and otherwise utf8mb4.
+ */
 function unicodeForms(one: Subexpression, { conditions }: Circumstances): readonly string[] {
   const namedAs = (derivation: string): readonly string[] =>
     one.theirs.error?.match(new RegExp(`(?<=\\()\\w+_(ci|cs|bin)(?=,${derivation})`, 'g')) ?? [];
@@ -42,7 +54,10 @@ function unicodeForms(one: Subexpression, { conditions }: Circumstances): readon
     'utf8mb4_general_ci',
     'utf8mb4_bin',
   ]);
-  return [...collations].map((collation) => wrapOperands(one, is('string'), inUtf8mb4(collation)));
+  const holdsAll = (collation: string): boolean =>
+    collation.startsWith('utf16_') || !one.operands.some(collation.startsWith('ascii_') ? hasNonAscii : exceedsLatin1);
+  const own = namedAs('IMPLICIT').slice(0, 1).filter(holdsAll).map(inCollation);
+  return [...own, ...[...collations].map(inUtf8mb4)].map((convert) => wrapOperands(one, is('string'), convert));
 }
 
 /** Gives the strings in each column of a UNION one character set, which is binary if the column has a binary string. */
@@ -54,9 +69,9 @@ function withUnitedCharsets({ template, roots, error = '', rewrite }: AnalyzedSt
     if (!selected.includes(root) || !is('string')(root.expression)) return text;
     const column = selected.filter(({ columnsAfter }) => columnsAfter === root.columnsAfter);
     if (column.some(({ expression }) => is('binary')(expression))) return `CAST(${text} AS BINARY)`;
-    // MySQL may convert latin1 to ascii, which loses characters.
-    const hasAscii = column.some(({ expression }) => expression.sql.includes(' USING ascii'));
-    return COLLATION_MIX.test(error) || hasAscii ? inUtf8mb4('utf8mb4_bin')(text) : text;
+    // MySQL may convert latin1 to ascii, and utf8mb4 to utf8mb3, which loses characters.
+    const mayLose = column.some(({ expression }) => hasNonAscii(expression));
+    return COLLATION_MIX.test(error) || mayLose ? inUtf8mb4('utf8mb4_bin')(text) : text;
   });
   const united = rewrite(undefined, wrapped);
   // In a derived table, MySQL may give a date another character set.
@@ -73,7 +88,13 @@ function clampedTo(most: bigint, type: string): (text: string) => string {
 
 /** In MySQL, the numbers that these return have the collation of their arguments. */
 const keepsCollation = ({ shape }: Subexpression): boolean =>
-  /^(FIELD|REGEXP_LIKE|REGEXP_INSTR)\(| REGEXP /.test(shape);
+  /^(FIELD|LOCATE|INSTR|POSITION|REGEXP_LIKE|REGEXP_INSTR)\(| REGEXP /.test(shape);
+
+/** Returns an integer that grows with a JSON value: the number of the expression's values that are less. */
+function jsonRank(text: string, one: Subexpression): string {
+  const tests = valuesOf(one).map((value) => `((${text}) > CAST(_utf8mb4 ${hex(value)} AS JSON))`);
+  return ['0', '0', ...tests].join(' + ');
+}
 
 const hasUtf16 = (tables: string): boolean => /COLLATE[ =]utf16_/.test(tables);
 
@@ -116,6 +137,24 @@ export const CONVERSION_EXCUSES: readonly Excuse[] = [
     unicodeForms,
   ),
   { kind: 'union-of-character-sets', statements: withUnitedCharsets },
+  rewriting('collation-of-number', keepsCollation, ({ template }) => `((${template}) + 0)`),
+  rewriting(
+    'replace-inside-conversion',
+    ({ shape, operands: [operand] }) =>
+      /^CONVERT\(|^CAST\(\? AS CHAR/.test(shape) && is('string')(operand) && operand!.operands.length > 0,
+    // IFNULL labels the bytes with the character set of the expression.
+    ({ template }) => template.replace('{0}', 'IFNULL({0}, NULL)'),
+  ),
+  rewriting(
+    'replace-inside-conversion',
+    (one) => /^(REPLACE|INSERT|[LR]PAD|CONCAT)\(/.test(one.shape) && is('string')(one) && hasNonAscii(one),
+    ({ template }) => `IFNULL(${template}, NULL)`,
+  ),
+  rewriting(
+    'json-order-in-group',
+    ({ shape, operands: [operand] }) => shape === 'GROUP_CONCAT(? ORDER BY 1)' && is('json')(operand),
+    ({ operands: [operand] }) => `GROUP_CONCAT({0} ORDER BY ${jsonRank('{0}', operand!)})`,
+  ),
   rewriting(
     'bytes-beside-string',
     ({ operands, shape }) =>
@@ -145,10 +184,8 @@ export const CONVERSION_EXCUSES: readonly Excuse[] = [
         ? wrapOperands(one, is('string'), inUtf8mb4('utf8mb4_general_ci'))
         : wrapOperands(
             one,
-            (operand) =>
-              keepsCollation(operand) ||
-              (/^(STRCMP|CONCAT|CONCAT_WS|GROUP_CONCAT)\(/.test(one.shape) && !isText(operand)),
-            (text, operand) => (keepsCollation(operand) ? `((${text}) + 0)` : `CONCAT(${text})`),
+            (operand) => /^(STRCMP|CONCAT|CONCAT_WS|GROUP_CONCAT)\(/.test(one.shape) && !isText(operand),
+            (text) => `CONCAT(${text})`,
           ),
   ),
   rewriting(
@@ -187,7 +224,7 @@ export const CONVERSION_EXCUSES: readonly Excuse[] = [
   rewriting(
     'overwritten-constant',
     ({ shape, isConstant, operands: [operand] }) =>
-      /^CAST\(\? AS (CHAR|BINARY)|^CONV\(/.test(shape) && isConstant && isTemporal(operand),
+      /^CAST\(\? AS (CHAR|BINARY)|^(CONV|BIN|OCT)\(/.test(shape) && isConstant && isTemporal(operand),
     ({ template }) => template.replace('{0}', 'CONCAT({0})'),
   ),
   rewriting(
@@ -205,11 +242,11 @@ export const CONVERSION_EXCUSES: readonly Excuse[] = [
       const convert = (charsetOf: (value: Subexpression) => string): string =>
         template.replace(/\{(\d+)\}/g, (text, at: string, offset: number) => {
           const { clause, expression } = roots[Number(at)]!;
-          if (clause !== 'values' || !isText(expression)) return text;
+          if (clause !== 'values' || !is('string', 'binary', 'json')(expression)) return text;
           const target = targetAfter(template.slice(0, offset));
           const type = (target && declaredType(tables, target)) ?? '';
           if (/^(ENUM|SET)/.test(type)) return asUtf16Member(text, type);
-          return is('binary')(expression) ? text : `CONVERT(${text} USING ${charsetOf(expression)})`;
+          return is('string')(expression) ? `CONVERT(${text} USING ${charsetOf(expression)})` : text;
         });
       return [hasValue(/^\d+$/), hasValue(/^\d+$| $/)].map((isMisread) =>
         rewrite(

@@ -12,7 +12,6 @@ import {
   hasType,
   hasValue,
   hasZeroDate,
-  hex,
   is,
   isNumber,
   isTemporal,
@@ -174,17 +173,6 @@ export const OPERAND_EXCUSES: readonly Excuse[] = [
     'collation-inside-hash',
     ({ shape, operands }) => shape.startsWith('SHA2(') && operands.some((one) => one.operands.length > 0),
     (one) => wrapOperands(one, isText, (text) => `CONCAT(${text})`),
-  ),
-  rewriting(
-    'replace-inside-conversion',
-    ({ shape, sql }) => /^CONVERT\(|^CAST\(\? AS CHAR/.test(shape) && /(REPLACE|INSERT)\(/.test(sql),
-    (one) => wrapOperands(one, is('string'), (text) => `CAST(CAST(${text} AS BINARY) AS CHAR CHARSET utf8mb4)`),
-  ),
-  rewriting(
-    'replace-inside-conversion',
-    (one) =>
-      /^(REPLACE|INSERT)\(/.test(one.shape) && one.isConstant && is('string')(one) && hasValue(/[\x80-\xff]/)(one),
-    (one) => `CONCAT(_utf8mb4 ${hex(valuesOf(one)[0]!)})`,
   ),
   rewriting(
     'unused-operand',
