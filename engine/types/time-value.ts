@@ -129,7 +129,7 @@ export function timeFromNumber(value: number): ParsedTime | undefined {
   const magnitude = Math.abs(value);
   if (magnitude > 8_385_959) {
     if (value >= 10_000_000_000) {
-      const full = dateTimeFromNumber(value, LENIENT_DATES);
+      const full = dateTimeFromNumber(value, { ...LENIENT_DATES, zeroInDate: false });
       if (full !== undefined) return timeOfDay(full.value);
     }
     return { value: value < 0 ? -MAX_TIME_MICROS : MAX_TIME_MICROS, truncated: false, outOfRange: true };

@@ -14,7 +14,7 @@ import { canonicalInt, type Datum } from '../../types/datum.ts';
 import { Decimal } from '../../types/decimal.ts';
 import type { FieldType } from '../../types/field-type.ts';
 import type { Json, JsonTemporal } from '../../types/json.ts';
-import { parseTime, timeFromNumber } from '../../types/time-value.ts';
+import { parseTime, timeFromNumber, timeText } from '../../types/time-value.ts';
 import { coercibilityOf } from '../collation-aggregation.ts';
 import { nodeFromRowFunction } from '../compiled-node.ts';
 import type { FunctionDefinition, ResolveOptions } from '../definition.ts';
@@ -27,7 +27,13 @@ import { bigintType, datetimeType, decimalType, doubleType, timeType, withNullab
 import { type Converter, castDefinition, converter } from './cast.ts';
 import { conversionNode } from './implicit-cast.ts';
 import { decimalOfText, parseRealWithoutWarning, realOfText } from './number-text.ts';
-import { parseSessionTime, splitSecondsFraction, statementDateTime, textToDateTime } from './temporal-cast.ts';
+import {
+  parseSessionTime,
+  splitSecondsFraction,
+  statementDateTime,
+  temporalOf,
+  textToDateTime,
+} from './temporal-cast.ts';
 import { valueFormatterOf } from './text-of.ts';
 import { comparedDateOf } from './unsuitable-operand.ts';
 
@@ -144,6 +150,11 @@ export function castForTimeComparison(expression: Expression): Expression {
 /** Returns the date in a JSON value as a string of `type`, without quotes. It has a time only if the JSON value has one. */
 export function dateTextOfJson(expression: Expression, type: FieldType): Expression {
   return callOf('date text of json', [expression], withNullable(type, true));
+}
+
+/** Like `dateTextOfJson`, for a value that may also be a time. */
+export function temporalTextOfJson(expression: Expression, type: FieldType): Expression {
+  return callOf('temporal text of json', [expression], withNullable(type, true));
 }
 
 /**
@@ -297,6 +308,17 @@ export const operandCastFunctions: readonly FunctionDefinition[] = [
       const date = toDateTime(context, value) as DateTime | null;
       if (date === null) return null;
       return (root as JsonTemporal).kind === 'date' ? date.toDateString() : date.toString(6);
+    };
+  }),
+  castDefinition('temporal text of json', (call): Converter => {
+    const toTime = converter(call.args[0]!, timeType(6));
+    return (context, value) => {
+      const { root } = value as Json;
+      if (typeof root === 'string' && parseTime(root) !== undefined) return root;
+      const date = temporalOf(value as Json)?.value;
+      if (date instanceof DateTime) return date.toString(6);
+      const time = toTime(context, value) as number | null;
+      return time === null ? null : timeText(time, 6);
     };
   }),
   defineStringCast('with date of today', (context, text) => {

@@ -224,7 +224,10 @@ export function yearConverter(from: FieldType): Converter {
     case 'datetime':
       return (context, value) => yearOf(context, (value as DateTime).year);
     case 'time':
-      return (context) => statementDateTime(context).year;
+      return (context, value) =>
+        statementDateTime(context)
+          .dateOnly()
+          .plus(0, value as number)?.year ?? null;
     case 'enum':
     case 'set':
     case 'int':

@@ -80,13 +80,12 @@ function isDateNumber(context: EvaluationContext, number: number, isTimestamp: b
   return !dateFollowsRules(date, LENIENT_DATES) || isInTimestampRange(instantOf(date, context.timeZone));
 }
 
-function isTimeNumber(context: EvaluationContext, number: number): boolean {
+function isTimeNumber(number: number): boolean {
   const time = timeFromNumber(Math.trunc(number));
   if (time === undefined || time.outOfRange) return false;
-  if (time.hasDate === true) return comparedDateOf(context, Math.trunc(number)) !== undefined;
   return Math.abs(time.value) < MAX_TIME_MICROS || Number.isInteger(number);
 }
 
 function isTemporalNumber(context: EvaluationContext, number: number, typeName: string): boolean {
-  return typeName === 'time' ? isTimeNumber(context, number) : isDateNumber(context, number, typeName === 'timestamp');
+  return typeName === 'time' ? isTimeNumber(number) : isDateNumber(context, number, typeName === 'timestamp');
 }

@@ -8,6 +8,7 @@ import { Decimal } from '../../types/decimal.ts';
 import type { FieldType } from '../../types/field-type.ts';
 import { clampTime, timeText } from '../../types/time-value.ts';
 import { converter } from '../cast/cast.ts';
+import { resolveCast } from '../cast/explicit-cast.ts';
 import {
   castNode,
   castTo,
@@ -15,7 +16,7 @@ import {
   numericSecondsPrecision,
   withCurrentDate,
 } from '../cast/implicit-cast.ts';
-import { dateTextOfJson } from '../cast/operand-cast.ts';
+import { dateTextOfJson, temporalTextOfJson } from '../cast/operand-cast.ts';
 import { datetimeConverter, isYearColumn, textToDateTime, textToTime } from '../cast/temporal-cast.ts';
 import { valueFormatterOf } from '../cast/text-of.ts';
 import { vectorizeBinary } from '../compiled-node.ts';
@@ -244,6 +245,7 @@ function temporalArgument(arg: Expression, options: ResolveOptions): Expression 
   const { class: typeClass } = arg.type;
   if (typeClass === 'datetime' || typeClass === 'time') return arg;
   if (typeClass === 'string' || typeClass === 'bytes') return castTo(arg, 'text', options.collationConnection);
+  if (typeClass === 'json') return temporalTextOfJson(arg, stringType(29, options.collationConnection));
   const mayHaveDate = isNumeric(typeClass) && (typeClass === 'real' || arg.type.length >= MIN_DATETIME_NUMBER_DIGITS);
   return castTo(arg, mayHaveDate ? 'decimal' : 'time', options.collationConnection);
 }
@@ -264,7 +266,7 @@ const timeDiff = immutableBinary('timediff', {
     const hasDate = args.some(({ type }) => type.class === 'datetime');
     const operands = args.map((arg) =>
       hasDate && isNumeric(arg.type.class)
-        ? castTo(arg, 'datetime', options.collationConnection)
+        ? resolveCast(arg, datetimeType(fractionalSecondsPrecision(arg)))
         : temporalArgument(arg, options),
     );
     return callOf('timediff', operands, timeType(Math.max(...args.map(fractionalSecondsPrecision))));

@@ -222,6 +222,7 @@ export function defaultValue(context: DdlContext, name: string, type: FieldType,
       type.name === 'timestamp' &&
       stored instanceof DateTime &&
       stored.isZero &&
+      !isZeroText(datum) &&
       context.statement.replicatedStep === undefined
     ) {
       const wider = { ...type, name: 'datetime' } as const;
@@ -256,7 +257,14 @@ function strictForDefault(evaluation: EvaluationContext, type: FieldType): Evalu
 
 const OUT_OF_RANGE = 1264;
 
-/** Converts a default without strict mode. It still has to fit, but a DECIMAL or TIME ignores the rest of a string. */
+function isZeroText(datum: Datum): boolean {
+  return typeof datum === 'string' && /^0[0.]*$/.test(datum);
+}
+
+/**
+ * Converts a default without strict mode. It still has to fit, but a DECIMAL or TIME ignores the rest of a string, and
+ * '0' is the zero date.
+ */
 function lenientDefault(
   strict: EvaluationContext,
   assign: ColumnAssigner,
@@ -266,10 +274,11 @@ function lenientDefault(
   const lenient = deriveEvaluation(strict, { sqlMode: { ...strict.sqlMode, strict: false } });
   const mayBeCut =
     typeof datum === 'string' && (type.class === 'decimal' || (type.class === 'time' && /^\s*-?\d/.test(datum)));
+  const isZeroDate = type.class === 'datetime' && isZeroText(datum);
   const hear = (errno: number): void => {
     if (mayBeCut && errno === OUT_OF_RANGE) throw sqlErrors.invalidDefault(name);
   };
-  assign(deriveEvaluation(mayBeCut ? lenient : strict, { hear }), datum, 1);
+  assign(deriveEvaluation(mayBeCut || isZeroDate ? lenient : strict, { hear }), datum, 1);
   return assign(lenient, datum, 1);
 }
 
