@@ -74,7 +74,11 @@ export async function explainExecution(execution: Execution, execute: ExecuteOnM
     const sql = form.sql.replaceAll('?', () => literals[next++] ?? '?');
     const values = bindings.filter((_, i) => literals[i] === undefined).map(({ wire }) => wire);
     const predicted = sql === execution.sql ? theirs : await execute(sql, values);
-    if (differences(withPlainMessages(ours), withPlainMessages(predicted), true).length === 0) return kind;
+    const [own, expected] = [withPlainMessages(ours), withPlainMessages(predicted)];
+    // MySQL warns about a literal when it prepares the form, so only the original execution confirms that warning.
+    const confirmed = withPlainMessages(theirs).warnings.filter((line) => own.warnings.includes(line));
+    const warnings = [...new Set([...expected.warnings, ...confirmed])].sort();
+    if (differences(own, { ...expected, warnings }, true).length === 0) return kind;
   }
   return undefined;
 }

@@ -139,7 +139,7 @@ export const PLAN_EXCUSES: readonly Excuse[] = [
       /^(YEAR|QUARTER|MONTH|DAYOFMONTH|EXTRACT|DATE_FORMAT)\(/.test(shape) &&
       conditions.sqlMode.includes('NO_ZERO_DATE') &&
       isNumber(operand),
-    ({ template }) => `IF(FLOOR({0}) = 0, NULL, ${template})`,
+    ({ template }) => `IF(TRUNCATE({0}, 0) = 0, NULL, ${template})`,
   ),
   rewriting(
     'zero-in-date',

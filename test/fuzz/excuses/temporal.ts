@@ -21,11 +21,13 @@ import {
 } from './subexpressions.ts';
 
 const isTimestamp = hasType(/^TIMESTAMP/);
-const WITH_OFFSET = '^[0-9]+-[0-9]+-[0-9]+ [0-9:.]+[+-]';
+const DATE_AND_MORE = '^[0-9]+-[0-9]+-[0-9]+ ';
 const LIKE_DATE = '^[0-9]{2,4}[-/.][0-9]{1,2}[-/.][0-9]';
 const READS_TEMPORAL =
   / AS (DATE|TIME)|^\w*(YEAR|MONTH|DAY|WEEK|QUARTER|HOUR|MINUTE|SECOND|DATE|TIME|EXTRACT|CONVERT_TZ)\w*\(| INTERVAL /;
 const isBeyondSigned = (one: Subexpression): boolean => is('integer')(one) && reaches(2 ** 63)(one);
+const hasDateAndMore = (one: Subexpression): boolean => is('string')(one) && hasValue(new RegExp(DATE_AND_MORE))(one);
+const isJsonDate = (one: Subexpression): boolean => is('json')(one) && hasValue(/^"\d{4}-\d\d-\d\d/)(one);
 const hasBareDate = hasValue(/^\d{4}-\d\d-\d\d$/);
 
 function withMidnight(text: string, operand: Subexpression): string {
@@ -33,10 +35,29 @@ function withMidnight(text: string, operand: Subexpression): string {
   return `CONCAT(${text}, IF(${text} LIKE '____-__-__', ' 00:00:00', ''))`;
 }
 
+function fractionDigitsOf(one: Subexpression): number {
+  return /\.(\d+)$/.exec(valuesOf(one)[0] ?? '')?.[1]?.length ?? 0;
+}
+
+const hasFractionDigits = (one: Subexpression): boolean => isTemporal(one) && fractionDigitsOf(one) > 0;
+const asDecimal = (text: string, one: Subexpression): string =>
+  `CAST(${text} AS DECIMAL(20, ${fractionDigitsOf(one)}))`;
+
 /** Returns the type that CAST needs to keep a date or time as it is. */
 export function castTypeOf(one: Subexpression): string {
-  const digits = /\.(\d+)$/.exec(valuesOf(one)[0] ?? '')?.[1]?.length ?? 0;
-  return one.type === 'DATE' ? 'DATE' : `${is('time')(one) ? 'TIME' : 'DATETIME'}(${digits})`;
+  return one.type === 'DATE' ? 'DATE' : `${is('time')(one) ? 'TIME' : 'DATETIME'}(${fractionDigitsOf(one)})`;
+}
+
+/** Returns the operands that a function converts to a TIME. */
+function timeOperandsOf({ shape, operands }: Subexpression): readonly Subexpression[] {
+  if (/^(ADDTIME|SUBTIME|TIMESTAMP)\(/.test(shape)) return operands.slice(1);
+  return /^(EXTRACT\()?(HOUR|MINUTE|(MICRO)?SECOND)\b|^TIME(_\w+)?\(| AS TIME\b/.test(shape) ? operands : [];
+}
+
+/** Returns the position of the operand to which an interval is added, or -1. */
+function startOfSum({ shape, operands }: Subexpression): number {
+  if (/^TIMESTAMPADD\(.*\?\)$/.test(shape)) return operands.length - 1;
+  return /^(DATE_ADD|DATE_SUB|ADDDATE|SUBDATE)\(|^\? [+-] INTERVAL /.test(shape) ? 0 : -1;
 }
 
 export function mixesTemporal(operands: readonly Subexpression[]): boolean {
@@ -182,7 +203,8 @@ export const TEMPORAL_EXCUSES: readonly Excuse[] = [
   ),
   rewriting(
     'temporal-beside-other-type',
-    (one) => mixesTemporal(comparedOf(one)) || mixesTemporal(choicesOf(one)),
+    // NULLIF has to become IF first, which keeps the type of its result.
+    (one) => !one.template.startsWith('NULLIF(') && (mixesTemporal(comparedOf(one)) || mixesTemporal(choicesOf(one))),
     commonTypeForms,
   ),
   rewriting(
@@ -233,9 +255,49 @@ export const TEMPORAL_EXCUSES: readonly Excuse[] = [
   ),
   rewriting(
     'invalid-offset-as-time',
-    ({ shape, operands: [operand] }) =>
-      shape.startsWith('CAST(? AS TIME') && hasValue(new RegExp(WITH_OFFSET))(operand),
-    (one) => `IF({0} REGEXP '${WITH_OFFSET}' AND CAST({0} AS DATETIME) IS NULL, NULL, ${one.template})`,
+    (one) => timeOperandsOf(one).some(hasDateAndMore),
+    (one) =>
+      wrapOperands(
+        one,
+        (operand) => timeOperandsOf(one).includes(operand) && hasDateAndMore(operand),
+        (text) => `IF(${text} REGEXP '${DATE_AND_MORE}', DATE_FORMAT(${text}, '%T.%f'), ${text})`,
+      ),
+  ),
+  rewriting(
+    'json-date-as-time',
+    (one) => timeOperandsOf(one).some(isJsonDate),
+    (one) =>
+      wrapOperands(
+        one,
+        (operand) => timeOperandsOf(one).includes(operand) && isJsonDate(operand),
+        (text) =>
+          `IF(JSON_TYPE(${text}) LIKE 'DATE%', CAST(TIME(CAST(${text} AS DATETIME(6))) AS JSON), CAST(${text} AS JSON))`,
+      ),
+  ),
+  rewriting(
+    'json-date-as-time',
+    ({ shape, operands }) => /^(ADDTIME|SUBTIME|TIMEDIFF)\(/.test(shape) && operands.some(isJsonDate),
+    (one) =>
+      wrapOperands(
+        one,
+        (operand) => isJsonDate(operand) && !timeOperandsOf(one).includes(operand),
+        (text) => `CONCAT(IF(JSON_TYPE(${text}) LIKE 'DATE%', CAST(${text} AS DATETIME(6)), JSON_UNQUOTE(${text})))`,
+      ),
+  ),
+  rewriting(
+    'negated-temporal',
+    ({ shape, operands }) => shape === '-?' && operands.every(isTemporal),
+    () => '(0 - ({0}))',
+  ),
+  rewriting(
+    'rounded-quotient',
+    ({ shape, operands }) => shape === '? / ?' && operands.some(hasFractionDigits),
+    (one) => wrapOperands(one, hasFractionDigits, asDecimal),
+  ),
+  rewriting(
+    'copied-value',
+    ({ shape, operands }) => shape === 'SUM(DISTINCT ?)' && operands.some(hasFractionDigits),
+    (one) => wrapOperands(one, hasFractionDigits, asDecimal),
   ),
   rewriting(
     'year-zero-in-sum',
@@ -250,14 +312,15 @@ export const TEMPORAL_EXCUSES: readonly Excuse[] = [
   ),
   rewriting(
     'year-zero-in-sum',
-    ({ shape, operands: [start] }) =>
-      /^(DATE_ADD|DATE_SUB|ADDDATE|SUBDATE)\(|^\? [+-] INTERVAL /.test(shape) &&
-      hasValue(is('year')(start) ? /^0+$/ : /^000[01]-(?!00)/)(start),
+    (one) => {
+      const start = one.operands[startOfSum(one)];
+      return hasValue(is('year')(start) ? /^0+$/ : /^000[01]-(?!00)/)(start);
+    },
     (one) => {
       const { template, operands } = one;
-      const [start] = operands;
-      const date = is('year')(start) ? "CONCAT(LPAD({0}, 4, '0'), '-01-01 00:00:00')" : '({0})';
-      const [sum, later] = [date, `(${date} + INTERVAL 400 YEAR)`].map((text) => `(${template.replace('{0}', text)})`);
+      const [start, place] = [operands[startOfSum(one)], `{${startOfSum(one)}}`];
+      const date = is('year')(start) ? `CONCAT(LPAD(${place}, 4, '0'), '-01-01 00:00:00')` : `(${place})`;
+      const [sum, later] = [date, `(${date} + INTERVAL 400 YEAR)`].map((text) => `(${template.replace(place, text)})`);
       const text = `IF(${later} LIKE '0400-%', INSERT(${later}, 1, 4, '0000'), ${sum})`;
       return is('date')(start) ? [`CAST(${text} AS ${castTypeOf(one)})`, text] : text;
     },
