@@ -156,8 +156,17 @@ function areSameRows(found: Case, notations: readonly Notation[]): boolean {
   return normalized(rows.ours).every((row, i) => row.every((value, at) => isSame(value, theirs[i]?.[at] ?? null, at)));
 }
 
+/** Most differences are in no notation, which one comparison shows. */
+const areInNotationOnly = new WeakMap<Case, boolean>();
+
+function differsInNotation(found: Case, notations: readonly Notation[]): boolean {
+  if (found.aspect !== 'rows') return false;
+  if (!areInNotationOnly.has(found)) areInNotationOnly.set(found, areSameRows(found, NOTATIONS));
+  return areInNotationOnly.get(found) === true && areSameRows(found, notations);
+}
+
 /** Where several notations differ at once, the difference counts as the last of them. */
 export const VALUE_EXCUSES: readonly Excuse[] = NOTATIONS.map(({ kind }, i) => ({
   kind,
-  holds: (found) => found.aspect === 'rows' && areSameRows(found, NOTATIONS.slice(0, i + 1)),
+  holds: (found) => differsInNotation(found, NOTATIONS.slice(0, i + 1)),
 }));
