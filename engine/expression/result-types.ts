@@ -91,7 +91,11 @@ export function bytesType(length: number): FieldType {
 
 /** Returns the maximum length of a value as a string, in bytes. */
 export function byteLength(type: FieldType): number {
-  return textLength(type) * (type.class === 'string' ? type.charset.maxBytes : 1);
+  if (type.class !== 'string') return textLength(type);
+  const { maxBytes } = type.charset;
+  // MySQL takes the capacity of TEXT for a number of characters, also in a function that keeps its length.
+  const isTextSized = type.length === Math.floor(TEXT_BYTES.plain / maxBytes);
+  return (isTextSized ? TEXT_BYTES.plain : textLength(type)) * maxBytes;
 }
 
 /** Returns the maximum length of a value as a string, in characters. */

@@ -11,7 +11,6 @@ import { sqlErrors } from '../../errors/sql-errors.ts';
 import type { DateTime } from '../../types/date-time.ts';
 import { Decimal } from '../../types/decimal.ts';
 import type { FieldType } from '../../types/field-type.ts';
-import { TEXT_BYTES } from '../../types/field-types.ts';
 import type { FunctionDefinition } from '../definition.ts';
 import { reportDataError, reportTruncated, tooLongForPacket } from '../diagnostics.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
@@ -109,9 +108,7 @@ export function isNarrowing(from: FieldType, to: FieldType): boolean {
 }
 
 function lengthInCollation(type: FieldType, collation: Collation): number {
-  if (collation.charset !== 'binary') return textLength(type);
-  // MySQL takes the capacity of TEXT for a number of characters.
-  return type.name === 'text' ? TEXT_BYTES.plain * type.charset.maxBytes : byteLength(type);
+  return collation.charset === 'binary' ? byteLength(type) : textLength(type);
 }
 
 function defineExplicitCast(name: string): FunctionDefinition {
