@@ -19,6 +19,7 @@ import {
   valuesOf,
   wrapOperands,
 } from './subexpressions.ts';
+import { withHint } from './temporal.ts';
 
 const COLLATION_MIX = /^12(67|70|71) /;
 /** The collations of utf8mb4 that compare the generated strings as one of another character set does. */
@@ -150,6 +151,13 @@ export const CONVERSION_EXCUSES: readonly Excuse[] = [
     (one) => /^(REPLACE|INSERT|[LR]PAD|CONCAT)\(/.test(one.shape) && is('string')(one) && hasNonAscii(one),
     ({ template }) => `IFNULL(${template}, NULL)`,
   ),
+  {
+    kind: 'long-sort-key',
+    statements: ({ template, subexpressions, rewrite }) =>
+      template.includes('ORDER BY ') && subexpressions.some(hasValue(/^.{250}/s))
+        ? [withHint(rewrite(), 'SET_VAR(max_sort_length = 1M) SET_VAR(sort_buffer_size = 256M)')]
+        : [],
+  },
   rewriting(
     'json-order-in-group',
     ({ shape, operands: [operand] }) => shape === 'GROUP_CONCAT(? ORDER BY 1)' && is('json')(operand),
@@ -209,6 +217,16 @@ export const CONVERSION_EXCUSES: readonly Excuse[] = [
     ({ shape, operands: [needle] }) => shape.startsWith('FIND_IN_SET(') && hasValue(/[^ -~]/)(needle),
     // MySQL gives up if the list has fewer bytes than the string.
     ({ template }) => `IF(LENGTH({1}) = 0, ${template}, FIND_IN_SET({0}, CONCAT({1}, ',', REPEAT('~', 255))))`,
+  ),
+  rewriting(
+    'unconverted-list',
+    ({ shape, isConstant, operands }) =>
+      shape.startsWith('FIND_IN_SET(') &&
+      !isConstant &&
+      operands.every(isText) &&
+      !(operands[0]!.isConstant && operands[1]!.type.startsWith('SET(')),
+    // CONCAT converts each operand to the common character set.
+    () => 'FIND_IN_SET(CONCAT({0}, LEFT({1}, 0)), CONCAT({1}, LEFT({0}, 0)))',
   ),
   rewriting(
     'unused-operand',

@@ -220,6 +220,22 @@ const RESULTS: readonly Example[] = [
     table: ['c1 TEXT', "'a😀'"],
   },
   { kind: 'overwritten-constant', sql: "SELECT {OCT({TIME'10:20:30'})} FROM r1 t1", table: ['c1 INT', '1', '2'] },
+  {
+    kind: 'long-sort-key',
+    sql: "SELECT {t1.id} FROM r1 t1 ORDER BY ({LPAD({t1.c1}, 2000, {'a'})}), t1.id",
+    table: ['c1 TEXT', "'c'", "'b'"],
+    collation: UTF16,
+  },
+  {
+    kind: 'condition-in-json',
+    sql: 'SELECT {t1.id} FROM r1 t1 WHERE {{ISNULL({NULL})} MEMBER OF({t1.c1})}',
+    table: ['c1 JSON', "'[1]'", "'[true]'"],
+  },
+  {
+    kind: 'unconverted-list',
+    sql: 'SELECT {FIND_IN_SET({t1.c1}, {t1.c2})} FROM r1 t1',
+    table: ['c1 TEXT, c2 TEXT CHARSET latin1', "'é', 'x,é,y'"],
+  },
   { kind: 'negative-zero-time', sql: "SELECT {CAST({'-0 0 AM'} AS TIME)}" },
   { kind: 'date-as-added-time', sql: "SELECT {ADDTIME({TIME'01:02:03'}, {'2000-01-01 10:11:12'})}" },
   { kind: 'multibyte-positions', sql: "SELECT {POSITION({UNHEX('C3A9')} IN {'abe'})}" },

@@ -38,7 +38,9 @@ function asComparisons(one: Subexpression): string {
 function isCondition(one: Subexpression): boolean {
   return (
     is('integer')(one) &&
-    /^(TRUE|FALSE|1 = 1)$|^(\?|\(\?, \?\)) ([<>=]|[A-Z])|^(NOT|EXISTS) /.test(one.shape) &&
+    /^(TRUE|FALSE|1 = 1)$|^(\?|\(\?, \?\)) ([<>=]|[A-Z])|^(NOT|EXISTS) |^(ISNULL|STRCMP|REGEXP_LIKE|JSON_(VALID|CONTAINS\w*|OVERLAPS))\(/.test(
+      one.shape,
+    ) &&
     !/ (DIV|MOD|<<|>>) /.test(one.shape)
   );
 }
@@ -154,7 +156,9 @@ export const OPERAND_EXCUSES: readonly Excuse[] = [
   ),
   rewriting(
     'condition-in-json',
-    (one) => is('json')(one) && /^JSON_| AS JSON/.test(one.shape) && one.operands.some(isCondition),
+    (one) =>
+      (one.shape === '? MEMBER OF(?)' || (is('json')(one) && /^JSON_| AS JSON/.test(one.shape))) &&
+      one.operands.some(isCondition),
     (one) => wrapOperands(one, isCondition, asBoolean),
   ),
   rewriting(
