@@ -219,16 +219,6 @@ export const CONVERSION_EXCUSES: readonly Excuse[] = [
     ({ template }) => `IF(LENGTH({1}) = 0, ${template}, FIND_IN_SET({0}, CONCAT({1}, ',', REPEAT('~', 255))))`,
   ),
   rewriting(
-    'unconverted-list',
-    ({ shape, isConstant, operands }) =>
-      shape.startsWith('FIND_IN_SET(') &&
-      !isConstant &&
-      operands.every(isText) &&
-      !(operands[0]!.isConstant && operands[1]!.type.startsWith('SET(')),
-    // CONCAT converts each operand to the common character set.
-    () => 'FIND_IN_SET(CONCAT({0}, LEFT({1}, 0)), CONCAT({1}, LEFT({0}, 0)))',
-  ),
-  rewriting(
     'unused-operand',
     ({ ours, theirs, operands }) => ours.error !== undefined && theirs.error === undefined && operands.some(hasNull),
     (one) => wrapOperands(one, hasNull, (text) => `IFNULL(${text}, 1)`),
@@ -238,6 +228,16 @@ export const CONVERSION_EXCUSES: readonly Excuse[] = [
     ({ shape, operands: [needle, list] }) =>
       shape.startsWith('FIND_IN_SET(') && needle?.isConstant === false && list?.type.startsWith('SET(') === true,
     ({ template }) => template.replace('{1}', 'CONCAT({1})'),
+  ),
+  rewriting(
+    'unconverted-list',
+    ({ shape, isConstant, operands }) =>
+      shape.startsWith('FIND_IN_SET(') &&
+      !isConstant &&
+      operands.every(isText) &&
+      !(operands[0]!.isConstant && operands[1]!.type.startsWith('SET(')),
+    // CONCAT converts each operand to the common character set.
+    () => 'FIND_IN_SET(CONCAT({0}, LEFT({1}, 0)), CONCAT({1}, LEFT({0}, 0)))',
   ),
   rewriting(
     'overwritten-constant',
