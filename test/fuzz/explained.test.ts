@@ -49,6 +49,7 @@ const WRONG: readonly (readonly [string, Difference])[] = [
   ["SELECT {CONVERT({'é'} USING ascii)}", rows(['é'], ['?'])],
   ['SELECT {t1.id} FROM r1 t1 WHERE {t1.c2}', rows(['1'], [])],
   ['SELECT {{t1.c1} IN ({40}, {NULL})} FROM r1 t1', rows(['0'], ['1'])],
+  ['SELECT {INET_NTOA({0.00})}', rows(['0'], ['0.0.0.0'])],
   // Only the first of these rows differs in a known way.
   ['SELECT {CONCAT({1.50}, {t1.c1})} FROM r1 t1', rows(['1.50', '7'], ['1.5', '8'])],
   // No subexpression raises this error.

@@ -19,13 +19,19 @@ const WRONG_ERRORS = [
 const WRONG_VALUES: Readonly<Record<string, (value: string, type: string) => string | null>> = {
   'the value 424242': () => '424242',
   NULL: () => null,
-  zero: (value) => (Number(value) === 0 ? value : '0'),
+  zero: () => '0',
   'another leading digit': (value) => value.replace(/[1-9]/, (digit) => String((Number(digit) % 9) + 1)),
   'an integer that is off by one': (value, type) =>
     type.includes('INT') && /^-?\d+$/.test(value) ? String(BigInt(value) + 1n) : value,
   'the opposite sign': (value) => (/^-?[\d:.]*[1-9]/.test(value) ? `-${value}`.replace('--', '') : value),
   'a lost first character': (value) => value.replace(/^[a-z]/i, ''),
 };
+
+/** A number is the same in any notation. */
+function isSame(value: string | null, other: string | null | undefined): boolean {
+  const plain = (text: typeof other): typeof other => text?.replace(/^-?0+(\.0+)?$/, '0').replace(/\.0+$/, '') ?? text;
+  return plain(value) === plain(other);
+}
 
 function withValue(rows: readonly Row[], rowAt: number, columnAt: number, value: string | null): readonly Row[] {
   return rows.map((row, i) => (i === rowAt ? row.map((old, at) => (at === columnAt ? value : old)) : row));
@@ -43,9 +49,9 @@ function falsifiedValues(ours: Answer, theirs: Answer, isOrdered: boolean): read
     ours.rows[rowAt]!.flatMap((own, columnAt) => {
       const counterparts = isOrdered ? theirs.rows.slice(rowAt, rowAt + 1) : theirs.rows;
       return Object.entries(WRONG_VALUES).flatMap(([name, falsify]) => {
-        const value = falsify(own ?? '', ours.types[columnAt] ?? '');
-        // MySQL's own value is no falsification.
-        const isTrue = value === own || counterparts.some((row) => row[columnAt] === value);
+        const value = falsify(own ?? '1', ours.types[columnAt] ?? '');
+        // A value that one of the servers has is no falsification.
+        const isTrue = [own, ...counterparts.map((row) => row[columnAt])].some((other) => isSame(value, other));
         return isTrue ? [] : { name, answer: { ...ours, rows: withValue(ours.rows, rowAt, columnAt, value) } };
       });
     }),

@@ -62,6 +62,9 @@ function isInvalid({ target, value }: FailedConversion): boolean {
 }
 
 function hasComparableValue(one: Subexpression, value: string): boolean {
+  // MySQL shows six digits of a FLOAT.
+  const isFloat = one.type.startsWith('FLOAT') && isNumeric(value);
+  if (isFloat && valuesOf(one).some((own) => Number(own) === Number(Number(value).toPrecision(6)))) return true;
   const wanted = comparableValue(value);
   // A constant such as COLLATION(column) has its value also if the table is empty.
   const answers = [one, ...(one.singleRows ?? [])].map(({ theirs }) => ({ ...one, theirs }));

@@ -44,6 +44,13 @@ export function readsComputedTime({ shape, operands: [operand] }: Subexpression)
 const NUMBER = /\d+(\.\d+)?(e[+-]?\d+)?/g;
 const sixDigits = (number: string): string => Math.abs(Number(number)).toPrecision(6);
 
+/** The zeros of an IP address stay, as do those in a fraction of a second. */
+function withoutTrailingZeros(value: string): string {
+  return value
+    .replace(/(\d+(?:\.\d+){3})|(?<!:\d\d)(?:(\.\d*[1-9])0+|\.0+)\b/g, '$1$2')
+    .replace(/(?<![\d:])-(?=0(?![\d.:]))/g, '');
+}
+
 function foldString(value: string): string {
   return decoded(value)
     .normalize('NFD')
@@ -78,8 +85,7 @@ const NOTATIONS: readonly Notation[] = [
       parts.some(readsComputedTime) ||
       (parts.some((one) => is('fraction')(one) || (is('json')(one) && hasValue(/\.\d+0\b/)(one))) &&
         converts(parts, found))
-        ? (value) =>
-            value.replace(/(?<!:\d\d)(?:(\.\d*[1-9])0+|\.0+)\b/g, '$1').replace(/(?<![\d:])-(?=0(?![\d.:]))/g, '')
+        ? withoutTrailingZeros
         : undefined,
   },
   {
