@@ -16,7 +16,13 @@ import { Decimal } from '../../types/decimal.ts';
 import type { FieldType } from '../../types/field-type.ts';
 import type { Json } from '../../types/json.ts';
 import { clampTime, hasDateTimeForm, type ParsedTime, timeFromNumber, timeText } from '../../types/time-value.ts';
-import { fitTimeFraction, parseSessionTime, splitSecondsFraction, temporalOf } from '../cast/temporal-cast.ts';
+import {
+  fitTimeFraction,
+  parseSessionTime,
+  splitSecondsFraction,
+  TEMPORAL_TYPE_NAMES,
+  temporalOf,
+} from '../cast/temporal-cast.ts';
 import { valueFormatterOf } from '../cast/text-of.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
 import {
@@ -75,7 +81,7 @@ export function assignDateTime(from: FieldType, to: FieldType): Assignment {
         if (typeof root === 'string' && parseDateTime(root, LENIENT_DATES) !== undefined) {
           return fromText(root, site);
         }
-        throwOrWarn(site, sqlErrors.invalidJsonValueForCast(to.name.toUpperCase(), site.column.name, site.row));
+        throwOrWarn(site, sqlErrors.invalidJsonValueForCast(TEMPORAL_TYPE_NAMES, site.column.name, site.row));
         return DateTime.zero;
       };
     default: {
@@ -222,12 +228,12 @@ export function assignTime(from: FieldType): Assignment {
     case 'json':
       return (value, site) => {
         const temporal = temporalOf(value as Json);
-        if (temporal !== undefined) {
-          return fitTime(typeof temporal.value === 'number' ? temporal.value : temporal.value.micros, site);
-        }
+        if (typeof temporal?.value === 'number') return fitTime(temporal.value, site);
         const { root } = value as Json;
-        const text = typeof root === 'string' ? root : String(value);
-        return storeTime(parseSessionTime(site.context, text), text, site);
+        const parsed = typeof root === 'string' ? parseSessionTime(site.context, root) : undefined;
+        if (parsed?.truncated === false) return storeTime(parsed, root as string, site);
+        throwOrWarn(site, sqlErrors.invalidJsonValueForCast(TEMPORAL_TYPE_NAMES, site.column.name, site.row));
+        return 0;
       };
     default: {
       const text = valueFormatterOf(from);

@@ -100,7 +100,7 @@ function toDateTime(from: FieldType, to: FieldType): Converter {
 }
 
 /** Warning 3156 does not tell the temporal types apart. */
-const TEMPORAL_TYPE_NAMES = 'DATE/TIME/DATETIME/TIMESTAMP';
+export const TEMPORAL_TYPE_NAMES = 'DATE/TIME/DATETIME/TIMESTAMP';
 
 export function temporalOf(value: Json): JsonTemporal | undefined {
   const { root } = value;
