@@ -242,7 +242,7 @@ export const CONVERSION_EXCUSES: readonly Excuse[] = [
   rewriting(
     'overwritten-constant',
     ({ shape, isConstant, operands: [operand] }) =>
-      /^CAST\(\? AS (CHAR|BINARY)|^(CONV|BIN|OCT)\(/.test(shape) && isConstant && isTemporal(operand),
+      /^CAST\(\? AS (CHAR|BINARY)|^(CONVERT|CONV|BIN|OCT)\(/.test(shape) && isConstant && isTemporal(operand),
     ({ template }) => template.replace('{0}', 'CONCAT({0})'),
   ),
   rewriting(

@@ -291,7 +291,7 @@ export const TEMPORAL_EXCUSES: readonly Excuse[] = [
   ),
   rewriting(
     'rounded-quotient',
-    ({ shape, operands }) => shape === '? / ?' && operands.some(hasFractionDigits),
+    ({ shape, operands }) => /^(\? \/ \?$|AVG\()/.test(shape) && operands.some(hasFractionDigits),
     (one) => wrapOperands(one, hasFractionDigits, asDecimal),
   ),
   rewriting(
