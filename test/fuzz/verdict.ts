@@ -40,8 +40,8 @@ export async function perform(server: Server, sql: string, changed: string | und
   if (changed === undefined) return await server.ask(sql);
   await server.run('START TRANSACTION');
   const answer = await server.ask(sql);
-  const { rows } = await server.run(`SELECT * FROM ${changed} ORDER BY id`);
-  return { ...answer, rows };
+  const { rows, types } = await server.run(`SELECT * FROM ${changed} ORDER BY id`);
+  return { ...answer, rows, types };
 }
 
 /** Like `perform`, and rolls the change back. */

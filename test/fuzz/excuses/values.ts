@@ -10,8 +10,8 @@ type Normalize = (value: string) => string;
 
 interface Notation {
   readonly kind: string;
-  /** Returns the normalization for a column that these subexpressions compute, if the notation can differ there. */
-  readonly normalizer: (parts: readonly Subexpression[], found: Case) => Normalize | undefined;
+  /** Returns the normalization for a column of this type that these subexpressions compute, if its notation can differ. */
+  readonly normalizer: (parts: readonly Subexpression[], found: Case, type: string) => Normalize | undefined;
 }
 
 /** Returns the subexpressions that a column of the result, or of the changed table, may come from. */
@@ -68,14 +68,14 @@ const NOTATIONS: readonly Notation[] = [
   },
   {
     kind: 'float-digits',
-    normalizer: (parts) => {
+    normalizer: (parts, _found, type) => {
       const floats = new Set(
         parts
           .filter(hasType(/^FLOAT/))
           .flatMap(valuesOf)
           .map(sixDigits),
       );
-      if (floats.size === 0) return undefined;
+      if (floats.size === 0 || type.includes('INT')) return undefined;
       return (value) => value.replace(NUMBER, (number) => (floats.has(sixDigits(number)) ? sixDigits(number) : number));
     },
   },
@@ -146,7 +146,7 @@ function areSameRows(found: Case, notations: readonly Notation[]): boolean {
   if (rows === undefined || rows.ours.length !== rows.theirs.length) return false;
   const normalizers = (rows.theirs[0] ?? []).map((_, i, { length }) => {
     const parts = partsOfColumn(found, length - 1 - i);
-    return notations.flatMap(({ normalizer }) => normalizer(parts, found) ?? []);
+    return notations.flatMap(({ normalizer }) => normalizer(parts, found, found.answers?.theirs.types[i] ?? '') ?? []);
   });
   const normalized = (all: readonly Row[]): readonly Row[] => {
     const mapped = all.map((row) =>
