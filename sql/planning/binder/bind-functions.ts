@@ -88,7 +88,7 @@ export function bindSpecialSyntaxFunction(outer: ExpressionBinder, node: Special
         return binder.call(`cast as ${node.type.name}`, [binder.bind(node.operand)]);
       return bindCast(binder, node);
     case 'convert-using':
-      return resolveConvertUsing(binder.bind(node.operand), collationForCharset(node.charset));
+      return bindConvertUsing(binder, node.operand, collationForCharset(node.charset));
     case 'collate':
       return bindCollate(binder, node);
     case 'call':
@@ -143,9 +143,15 @@ function bindWeightString(binder: ExpressionBinder, node: ast.WeightStringFuncti
   return binder.call('weight_string', [resolveCast(bound, type), characters]);
 }
 
+function bindConvertUsing(binder: ExpressionBinder, node: ast.Expression, collation: Collation): Expression {
+  const operand = binder.bind(node);
+  binder.context.strings.requireExact(operand, collation);
+  return resolveConvertUsing(operand, collation);
+}
+
 function bindCast(binder: ExpressionBinder, node: ast.CastExpression): Expression {
   const [operand, type] = [castOperand(binder, node), castType(binder, node.type)];
-  if (type.class === 'bytes') binder.context.strings.requireExact(operand, type.collation);
+  if (type.class === 'bytes' || type.class === 'string') binder.context.strings.requireExact(operand, type.collation);
   return resolveCast(inferTypeFromCast(binder.context, type, operand), type);
 }
 

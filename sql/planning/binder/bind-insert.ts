@@ -362,7 +362,10 @@ function bindItem(binder: ValueBinder, item: ast.Expression, table: TableInfo, o
   if (column?.generated !== undefined && isDefault === acceptsExplicitValue(binder.context, column)) {
     throw sqlErrors.nonDefaultValueForGeneratedColumn(column.name, table.name);
   }
-  return isDefault ? undefined : inferTypeFromColumn(binder.context, column?.type, binder.bindValue(item));
+  if (isDefault) return undefined;
+  const value = inferTypeFromColumn(binder.context, column?.type, binder.bindValue(item));
+  if (column?.type.class === 'bytes') binder.context.strings.requireExact(value, column.type.collation);
+  return value;
 }
 
 /** Binds values over one row. */

@@ -246,6 +246,8 @@ export function* bindUpdate(node: ast.Update, environment: PlanEnvironment): Ste
     const given = isDefault
       ? undefined
       : inferTypeFromColumn(source.context, info?.type, binder.bindValue(assignment.value));
+    if (given !== undefined && info?.type.class === 'bytes')
+      source.context.strings.requireExact(given, info.type.collation);
     const bound = given && bindUpdateValue(source.context, given, applies, assigned, tableIds);
     subqueries.push(...(bound?.applies ?? []));
     reads.push(...(bound?.reads ?? []));

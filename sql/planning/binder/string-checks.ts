@@ -12,6 +12,7 @@ import {
   type Datum,
   type Expression,
   findCharset,
+  type OperandCheck,
   type SqlError,
   type StringChecks,
   sqlErrors,
@@ -19,6 +20,7 @@ import {
 } from '../../../engine/index.ts';
 import { reportTolerated } from '../../statement/compatibility.ts';
 import type { PlanCheck } from '../../statement/statement-context.ts';
+import { addOperandCheck } from './operand-checks.ts';
 
 export interface CheckedStatement {
   readonly checks?: Map<string, PlanCheck>;
@@ -29,7 +31,7 @@ export interface CheckedStatement {
 export class StatementStringChecks implements StringChecks {
   /** The uids of the columns that hold results of stored functions. */
   readonly functionResults = new Set<number>();
-  /** The literals and parameters whose characters are kept, each with the function that refuses them instead. */
+  /** The fixed operands whose characters are kept, each with the function that refuses them instead. */
   readonly #kept = new Map<Expression, () => void>();
   readonly #statement: CheckedStatement;
   readonly #isInDefinition: () => boolean;
@@ -53,7 +55,12 @@ export class StatementStringChecks implements StringChecks {
     const charset = findCharset(collation.charset);
     const isLossy = (value: Datum | undefined): boolean => typeof value === 'string' && !charset?.canEncode(value);
     const instead = 'the string keeps its characters';
-    if (isTolerated && !this.isComputed(operand))
+    if (isTolerated && operand.kind === 'call') {
+      const check: OperandCheck = (_context, value) => {
+        if (isLossy(value)) throw mixError();
+      };
+      this.#kept.set(operand, () => addOperandCheck(this.#statement, operand, check));
+    } else if (isTolerated && !this.isComputed(operand))
       this.#kept.set(operand, () => this.requireEncodable(operand, collation, mixError, false));
     if (operand.kind === 'constant' && isLossy(operand.value)) {
       if (!isTolerated) throw mixError();
