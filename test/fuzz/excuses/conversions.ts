@@ -134,7 +134,8 @@ export const CONVERSION_EXCUSES: readonly Excuse[] = [
       (/^(12(67|70|71) |3854 .* from utf8mb4 to utf8mb3)/.test(theirs.error ?? '') &&
         operands.every((one) => one.theirs.error !== theirs.error)) ||
       // MySQL replaces the characters of a computed string that utf8mb3 lacks.
-      (operands.some(hasValue(/[\xf0-\xf4]/)) && operands.some(({ sql }) => sql.includes('utf8mb3'))),
+      (operands.filter(is('string')).some(hasValue(/[\xf0-\xf4]/)) &&
+        operands.some(({ sql }) => sql.includes('utf8mb3'))),
     unicodeForms,
   ),
   { kind: 'union-of-character-sets', statements: withUnitedCharsets },
@@ -188,7 +189,7 @@ export const CONVERSION_EXCUSES: readonly Excuse[] = [
     'utf16-bytes',
     (one, { tables }) => hasUtf16(tables) && (one.operands.some(isText) || one.shape.startsWith('GROUP_CONCAT(')),
     (one) =>
-      /^(JSON_|LOCATE\(|CONV\()| AS JSON|MEMBER OF/.test(one.shape) || comparedOf(one).some(is('json'))
+      /^(JSON_|(LOCATE|CONV|BIN|OCT)\()| AS JSON|MEMBER OF/.test(one.shape) || comparedOf(one).some(is('json'))
         ? wrapOperands(one, is('string'), inUtf8mb4('utf8mb4_general_ci'))
         : wrapOperands(
             one,

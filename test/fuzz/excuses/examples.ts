@@ -236,6 +236,7 @@ const RESULTS: readonly Example[] = [
     sql: 'SELECT {FIND_IN_SET({t1.c1}, {t1.c2})} FROM r1 t1',
     table: ['c1 TEXT, c2 TEXT CHARSET latin1', "'é', 'x,é,y'"],
   },
+  { kind: 'bytes-beside-string', sql: "SELECT {{CONVERT({'a'} USING utf8mb3)} <=> {FROM_BASE64(TO_BASE64({'a😀'}))}}" },
   { kind: 'negative-zero-time', sql: "SELECT {CAST({'-0 0 AM'} AS TIME)}" },
   { kind: 'date-as-added-time', sql: "SELECT {ADDTIME({TIME'01:02:03'}, {'2000-01-01 10:11:12'})}" },
   { kind: 'multibyte-positions', sql: "SELECT {POSITION({UNHEX('C3A9')} IN {'abe'})}" },
