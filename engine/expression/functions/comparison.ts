@@ -83,7 +83,7 @@ function comparisonTypeOf(left: Expression, right: Expression, required?: DateRu
 
 /** A JSON literal that is compared with a BIGINT column is read as a number, so that "5" equals 5. */
 function isJsonLiteralAgainstBigint(json: Expression, beside: Expression): boolean {
-  const isColumn = beside.kind === 'column' && beside.type.name === 'bigint' && beside.isPredicate !== true;
+  const isColumn = beside.kind === 'column' && beside.type.name === 'bigint' && beside.isStored === true;
   return isColumn && json.type.class === 'json' && hasOnlyLiterals(json);
 }
 
