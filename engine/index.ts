@@ -149,7 +149,7 @@ export { CONDITIONAL_FUNCTIONS, converter } from './expression/cast/cast.ts';
 export { isNarrowing, resolveCast, resolveCollate, resolveConvertUsing } from './expression/cast/explicit-cast.ts';
 export { castNode, castToOwnDigits } from './expression/cast/implicit-cast.ts';
 export { isBooleanCall } from './expression/cast/json-cast.ts';
-export { isPlaceholder } from './expression/cast/operand-cast.ts';
+export { isPlaceholder, jsonEqualityKey } from './expression/cast/operand-cast.ts';
 export { valueFormatterOf } from './expression/cast/text-of.ts';
 export { asLocalTime, localTimeOperand, localTimeToTimestampBound } from './expression/cast/timestamp-comparison.ts';
 export { involvesVectors, isVector } from './expression/cast/vector-cast.ts';

@@ -23,7 +23,17 @@ import type { EvaluationContext } from '../evaluation-context.ts';
 import { callOf, type Expression } from '../expression.ts';
 import { IMMUTABLE } from '../function-traits.ts';
 import { isTextual } from '../functions/type-groups.ts';
-import { bigintType, datetimeType, decimalType, doubleType, timeType, withNullable } from '../result-types.ts';
+import { jsonGroupKey } from '../json/group-key-json.ts';
+import {
+  bigintType,
+  bytesType,
+  datetimeType,
+  decimalType,
+  doubleType,
+  timeType,
+  UNKNOWN_LENGTH,
+  withNullable,
+} from '../result-types.ts';
 import { type Converter, castDefinition, converter } from './cast.ts';
 import { conversionNode } from './implicit-cast.ts';
 import { decimalOfText, parseRealWithoutWarning, realOfText } from './number-text.ts';
@@ -145,6 +155,11 @@ export function castNumberToTime(expression: Expression): Expression {
 /** Converts a fixed string that is compared with a TIME. */
 export function castForTimeComparison(expression: Expression): Expression {
   return conversionNode('fixed time', expression, timeType(6));
+}
+
+/** Returns a sort key that is the same for equal JSON values, and differs for all others. */
+export function jsonEqualityKey(expression: Expression): Expression {
+  return callOf('json equality key', [expression], withNullable(bytesType(UNKNOWN_LENGTH), true));
 }
 
 /** Returns the date in a JSON value as a string of `type`, without quotes. It has a time only if the JSON value has one. */
@@ -284,6 +299,8 @@ function comparableTimeOfNumber(number: number): number {
 /** Greater than every TIME value. Its negation is less than all of them. */
 const ABOVE_MAX_TIME_MICROS = 839 * MICROS_PER_HOUR;
 
+const utf8 = new TextEncoder();
+
 export const operandCastFunctions: readonly FunctionDefinition[] = [
   {
     name: 'date or text',
@@ -300,6 +317,7 @@ export const operandCastFunctions: readonly FunctionDefinition[] = [
     },
   },
   defineStringCast('number of date', (_context, text) => Decimal.parse(text.replace(/(?!^-)[^\d.]/g, '')) ?? null),
+  castDefinition('json equality key', () => (_context, value) => utf8.encode(jsonGroupKey((value as Json).root))),
   castDefinition('date text of json', (call): Converter => {
     const toDateTime = converter(call.args[0]!, datetimeType(6));
     return (context, value) => {

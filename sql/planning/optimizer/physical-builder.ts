@@ -1,5 +1,6 @@
 /** Converts a logical plan to a physical plan, bottom-up. A Sort is eliminated if an index provides its order. */
 
+import { jsonEqualityKey } from '../../../engine/index.ts';
 import type {
   CteDefinition,
   DataSource,
@@ -94,8 +95,18 @@ function resolveNode<Plan extends LogicalPlan>(plan: Plan, input: readonly PlanC
 /** Window functions read their input sorted by partition, then by the window's order. */
 function buildWindowInput(plan: WindowPlan, context: BuildContext): PhysicalPlan {
   const child = buildPhysical(plan.child, context);
-  const wanted = [...plan.partitionBy.map((expression) => ({ expression, descending: false })), ...plan.orderBy];
+  const partitionBy = plan.partitionBy.map((expression) => ({ expression, descending: false }));
+  const wanted = [partitionBy, plan.orderBy].flatMap(keepingEqualRowsTogether);
   return wanted.length === 0 ? child : addSort(child, wanted, context);
+}
+
+/** A sort compares JSON arrays and objects only by their size, so it needs further keys to make equal ones adjacent. */
+function keepingEqualRowsTogether(order: readonly SortItem[]): readonly SortItem[] {
+  const documents = order.filter(({ expression }) => expression.type.class === 'json');
+  return [
+    ...order,
+    ...documents.map(({ expression }) => ({ expression: jsonEqualityKey(expression), descending: false })),
+  ];
 }
 
 function addSort(child: PhysicalPlan, order: readonly SortItem[], context: BuildContext): PhysicalPlan {
