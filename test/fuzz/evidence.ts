@@ -76,7 +76,7 @@ export interface Evidence {
 }
 
 const NO_EXPRESSIONS: ReadonlySet<Piece['kind']> = new Set(['clause', 'list', 'other']);
-const MAX_SINGLE_ROWS = 100;
+export const MAX_SINGLE_ROWS = 100;
 /** Marks an operand while a piece is split. No generated statement has this character. */
 const OPERAND = '\uffff';
 

@@ -138,6 +138,22 @@ const RESULTS: readonly Example[] = [
     sql: 'SELECT {MAX({0x41}) - MIN({t1.c1})} FROM r1 t1',
     table: ['c1 DECIMAL(10,2)', '1.5'],
   },
+  {
+    kind: 'json-partition',
+    sql: 'SELECT {AVG({t1.id}) OVER (PARTITION BY {t1.c1} ORDER BY t1.id ROWS 1 PRECEDING)} FROM r1 t1 ORDER BY t1.id',
+    table: ['c1 JSON', "'[1]'", "'[2]'", "'[1]'"],
+  },
+  {
+    kind: 'copied-value',
+    sql: 'SELECT {t1.c1} FROM r1 t1 UNION ALL SELECT {t2.c2} FROM r1 t2',
+    table: ['c1 TINYINT, c2 YEAR', '1, 1999'],
+  },
+  { kind: 'result-read-as-other-type', sql: 'SELECT {~{IF(TRUE, {NULL}, {NULL})}}' },
+  {
+    kind: 'skipped-error',
+    sql: 'SELECT {t1.id} FROM r1 t1 WHERE {{t1.c2} BETWEEN {0} AND ({{t1.c1} - {2}})}',
+    table: ['c1 INT UNSIGNED, c2 INT', '9, 1', '1, -1'],
+  },
   { kind: 'year-zero-in-sum', sql: "SELECT {SUBDATE({DATE'0001-01-01'}, {1})}" },
   { kind: 'zero-in-date', sql: "SELECT {DATE_FORMAT({1000}, '%W')}" },
   { kind: 'member-as-json', sql: "SELECT {{t1.c1}->'$.b'} FROM r1 t1", table: ["c1 ENUM('1')", "'1'"] },

@@ -203,8 +203,10 @@ export const OPERAND_EXCUSES: readonly Excuse[] = [
   rewriting(
     'result-read-as-other-type',
     ({ shape, operands: [operand] }) =>
-      /^BIT_(AND|OR|XOR)\(/.test(shape) && is('binary', 'null')(operand) && valuesOf(operand!).length === 0,
-    ({ template }) => template.replace('{0}', '({0}) + 0'),
+      /^(BIT_(AND|OR|XOR)\(|~\?|\? ([&|^]|<<|>>) )/.test(shape) &&
+      is('binary', 'null')(operand) &&
+      valuesOf(operand!).length === 0,
+    ({ template }) => template.replace('{0}', '(({0}) + 0)'),
   ),
   rewriting(
     'result-read-as-other-type',

@@ -1,10 +1,11 @@
 /** Explicit forms of statements for which MySQL's answer depends on its plan. */
 
 import type { Answer } from '../answers.ts';
-import { type Answers, type Root, type Subexpression, withDescendants } from '../evidence.ts';
+import { type Answers, MAX_SINGLE_ROWS, type Root, type Subexpression, withDescendants } from '../evidence.ts';
 import type { AnalyzedStatement, Excuse } from './excuse.ts';
 import { withOrderedSums } from './ordered-sums.ts';
 import {
+  AGGREGATE,
   hasNull,
   hasType,
   hasValue,
@@ -68,7 +69,18 @@ export function withoutFailingParts(statement: AnalyzedStatement): readonly stri
   if (first.length === 0) return [];
   const errors = new Set(subexpressions.flatMap(({ theirs }) => theirs.error ?? []));
   const all = [...first, ...[...errors].flatMap((hidden) => avoidableFailures(statement, hidden))];
-  return [first, all].map((parts) => rewrite(new Map(parts.map((one) => [one, 'NULL']))));
+  return [first, all].map((parts) => rewrite(new Map(parts.map((one) => [one, withoutFailingRows(one)]))));
+}
+
+/** Returns a form that is NULL for the rows for which the subexpression fails, or for all rows if those are unknown. */
+function withoutFailingRows({ shape, template, singleRows = [] }: Subexpression): string {
+  const failing = singleRows.filter(({ theirs }) => theirs.error !== undefined);
+  const tests = failing.flatMap(({ source }) => source.split(' WHERE ')[1] ?? []);
+  const areKnown = tests.length > 0 && tests.length === failing.length && singleRows.length < MAX_SINGLE_ROWS;
+  const isPerRow = !AGGREGATE.test(shape) && !shape.includes(' OVER ');
+  return areKnown && isPerRow && failing.length < singleRows.length
+    ? `IF(${tests.join(' OR ')}, NULL, ${template})`
+    : 'NULL';
 }
 
 /** MySQL can neither use an index for such a condition, nor propagate constants in it. */
@@ -101,8 +113,13 @@ function withoutCopies({ template, roots, subexpressions, rewrite }: AnalyzedSta
     .filter(({ expression }) => hasQuotient(expression))
     .filter((root) => selected.some((other) => other.columnsAfter === root.columnsAfter && isText(other.expression)))
     .map(({ expression }) => [expression, `CONCAT(${expression.template})`] as const);
+  // MySQL gives a YEAR beside a TINYINT the type of the latter.
+  const years = selected
+    .filter(({ expression }) => is('year')(expression) && template.includes(' UNION '))
+    .map(({ expression }) => [expression, `(${expression.template} + 0)`] as const);
   return [
     withBaseTables(rewrite()),
+    ...(years.length > 0 ? [rewrite(new Map(years))] : []),
     ...(printed.length > 0 ? [rewrite(new Map(printed))] : []),
     ...(/ (UNION|ORDER BY|GROUP BY) /.test(template) ? [withBaseTables(rewrite(undefined, widened))] : []),
     ...(template.includes(' GROUP BY ')
@@ -159,6 +176,11 @@ export const PLAN_EXCUSES: readonly Excuse[] = [
       operands.flatMap((one, i) =>
         is('integer', 'fraction', 'string')(one) ? `IF(MONTH({${i}}) * DAY({${i}}) = 0, NULL, ${template})` : [],
       ),
+  ),
+  rewriting(
+    'json-partition',
+    ({ shape, operands }) => shape.includes('(PARTITION BY ? ORDER BY ') && is('json')(operands.at(-1)),
+    ({ template }) => template.replace(/(?<=PARTITION BY )\S+/, 'CAST($& AS BINARY)'),
   ),
   {
     kind: 'sort-memory',

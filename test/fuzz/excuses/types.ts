@@ -41,7 +41,7 @@ export const TYPE_EXCUSES: readonly Excuse[] = [
   typeExcuse(
     'year-beside-unsigned',
     /^integer to decimal$/,
-    (parts) => parts.some(is('year')) && parts.some(hasType(/UNSIGNED/)),
+    (parts) => parts.some(is('year')) && parts.some(hasType(/UNSIGNED|^BIT/)),
   ),
   typeExcuse('bit-beside-null', /^type 16 to integer$/, (parts) =>
     parts.some((one) => choicesOf(one).some(is('bit')) && choicesOf(one).some(is('null'))),
