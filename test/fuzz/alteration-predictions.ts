@@ -107,6 +107,9 @@ function convertedValue(column: string, from: string, to: string, charset: strin
   if (from === 'JSON' && /^(DATE|TIMESTAMP)/.test(to)) return column;
   if (from === 'JSON') return convertedDocument(column, isToTime === true, isToNumber && !/^(DOUBLE|FLOAT)/.test(to));
   if (to === 'JSON' && /^(\w*INT|DECIMAL|DOUBLE|FLOAT)/.test(from)) return `CONCAT(${column})`;
+  // MySQL overlooks an exponent without digits, unless another character follows it.
+  if (/CHAR|TEXT/.test(from) && /^(\w*INT|YEAR)/.test(to))
+    return `CONCAT(CONVERT(${column} USING utf8mb4), IF(${column} REGEXP '^-?[0-9.]+e[+-]?$', 'x', ''))`;
   // MySQL misreads numbers in utf16.
   if (/CHAR|TEXT/.test(from) && !/CHAR|TEXT|BINARY|BLOB/.test(to)) return `CONVERT(${column} USING utf8mb4)`;
   if (isFromTime && to === 'YEAR') return `IF(${column} IS NULL, NULL, YEAR(NOW()))`;

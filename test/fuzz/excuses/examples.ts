@@ -790,6 +790,12 @@ const ALTERATIONS: readonly Example[] = [
     sql: 'ALTER TABLE r1 DROP COLUMN c2, ADD KEY k1 (c1)',
     table: ['c1 INT, c2 INT, KEY k0 (c1, c2)', '1, 1'],
   },
+  {
+    kind: 'alter-as-insert',
+    sql: 'ALTER TABLE r1 MODIFY c1 INT',
+    table: ['c1 CHAR(5)', "'1.2e-'"],
+    conditions: LENIENT,
+  },
   { kind: 'alter-prefix-of-number', sql: 'ALTER TABLE r1 ADD KEY k1 (c1(2))', table: ['c1 SMALLINT', '1'] },
   {
     kind: 'alter-decimal-default',
