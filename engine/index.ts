@@ -150,6 +150,7 @@ export { isNarrowing, resolveCast, resolveCollate, resolveConvertUsing } from '.
 export { castNode, castToOwnDigits } from './expression/cast/implicit-cast.ts';
 export { isBooleanCall } from './expression/cast/json-cast.ts';
 export { isPlaceholder, jsonEqualityKey } from './expression/cast/operand-cast.ts';
+export { temporalOf } from './expression/cast/temporal-cast.ts';
 export { valueFormatterOf } from './expression/cast/text-of.ts';
 export { asLocalTime, localTimeOperand, localTimeToTimestampBound } from './expression/cast/timestamp-comparison.ts';
 export { involvesVectors, isVector } from './expression/cast/vector-cast.ts';

@@ -18,6 +18,7 @@ import {
   SqlError,
   sqlErrors,
   type TableInfo,
+  temporalOf,
   valueFormatterOf,
 } from '../../../engine/index.ts';
 import { rowBinder } from '../../planning/binder/table-expression.ts';
@@ -179,8 +180,23 @@ function convertingAssigner(from: FieldType, column: ColumnInfo): ColumnAssigner
     return (evaluation, value, number) =>
       (typeof (value as Json | null)?.root === 'number' ? viaString : assign)(evaluation, value, number);
   }
+  if (from.class === 'json' && to.class === 'time') return jsonToTimeAssigner(from, column);
   if (isShortenedString(from, column.type)) return withTruncationError(columnAssigner(from, column), column);
   return convertsViaString(from, to) ? assignerViaString(from, column) : columnAssigner(from, column);
+}
+
+/** Unlike INSERT, ALTER TABLE reads a JSON number as a time too, and takes the time of day of a JSON date. */
+function jsonToTimeAssigner(from: FieldType, column: ColumnInfo): ColumnAssigner {
+  const timeType = fieldTypes.time(6);
+  const toTime = converter({ kind: 'column', index: 0, type: from, name: column.name }, timeType);
+  const assignTime = columnAssigner(timeType, column);
+  const assignText = columnAssigner(fieldTypes.longtext(defaultCollation), column);
+  return (evaluation, value, number) => {
+    if (value === null) return assignTime(evaluation, null, number);
+    if (temporalOf(value as Json) !== undefined) return assignTime(evaluation, toTime(evaluation, value), number);
+    const { root } = value as Json;
+    return assignText(evaluation, typeof root === 'string' && root.trim() !== '' ? root : String(value), number);
+  };
 }
 
 function assignerViaString(from: FieldType, column: ColumnInfo): ColumnAssigner {
