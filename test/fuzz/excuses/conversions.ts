@@ -97,6 +97,8 @@ function jsonRank(text: string, one: Subexpression): string {
   return ['0', '0', ...tests].join(' + ');
 }
 
+const isConstantTemporal = (one: Subexpression): boolean => one.isConstant && isTemporal(one);
+
 const hasUtf16 = (tables: string): boolean => /COLLATE[ =]utf16_/.test(tables);
 
 /**
@@ -242,9 +244,12 @@ export const CONVERSION_EXCUSES: readonly Excuse[] = [
   ),
   rewriting(
     'overwritten-constant',
-    ({ shape, isConstant, operands: [operand] }) =>
-      /^CAST\(\? AS (CHAR|BINARY)|^(CONVERT|CONV|BIN|OCT)\(/.test(shape) && isConstant && isTemporal(operand),
-    ({ template }) => template.replace('{0}', 'CONCAT({0})'),
+    (one) =>
+      (isText(one) || one.shape.startsWith('CONV(')) &&
+      choicesOf(one).length === 0 &&
+      !/DATE|TIME|NAME|INTERVAL|_TZ|^FORMAT|^CHAR|^COLLATION|^\(SELECT /.test(one.shape) &&
+      one.operands.some(isConstantTemporal),
+    (one) => wrapOperands(one, isConstantTemporal, (text) => `CONCAT(${text})`),
   ),
   rewriting(
     'zero-byte-in-pattern',
