@@ -103,8 +103,9 @@ function widerInt(left: FieldType, right: FieldType): FieldType {
   if ((left.name === 'year') !== (right.name === 'year')) return widerInt(yearAsSmallint(left), yearAsSmallint(right));
   const length = Math.max(left.length, right.length);
   if (left.unsigned === right.unsigned) {
+    if (left.name === 'bit' || right.name === 'bit') return bigintType(true);
     const wider = INT_WIDTHS.indexOf(left.name) >= INT_WIDTHS.indexOf(right.name) ? left : right;
-    return wider.name === 'bit' ? bigintType(true) : { ...wider, length, zerofill: wider.name === 'year' };
+    return { ...wider, length, zerofill: wider.name === 'year' };
   }
   const [unsigned, signed] = left.unsigned ? [left, right] : [right, left];
   const needed = INT_WIDTHS.indexOf(unsigned.name) + 1;
