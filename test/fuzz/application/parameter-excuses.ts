@@ -28,7 +28,7 @@ const EXPLICIT_FORMS: Readonly<Record<string, (execution: Execution) => Explicit
   'parameter-in-message': ({ sql }) => ({ sql, literalOf: () => undefined }),
   'typed-parameter': ({ sql }) => ({ sql, literalOf: ({ literal }) => literal }),
   'string-beside-typed-parameter': ({ sql, operand }) =>
-    /IF\(id > 2, \?, \?\)|\? [*+] \?/.test(sql) && operand !== undefined
+    /IF\(id > 2, \?, \?\)|\? [*+] \?|LEAST\(\?, \w+, \?\)/.test(sql) && operand !== undefined
       ? { sql, literalOf: ({ literal, text }) => literal ?? (/^ *[+-]?[\d.]+$/.test(text ?? '') ? text : undefined) }
       : undefined,
   'double-in-stored-branch': ({ sql }) =>
