@@ -180,6 +180,7 @@ function resolveWithArgumentKinds(
     texts.length > 0
       ? aggregateCollations(texts, name, options, false)
       : { collation: options.collationConnection, coercibility: 4 };
+  if (followsFirst) for (const arg of args.slice(1)) options.strings?.requireExact(arg, shape.collation);
   const converted = args.map((arg, i) =>
     followsFirst && kindOf(i) === 'text'
       ? castToTextLossless(arg, shape.collation)

@@ -228,7 +228,11 @@ function bindTrim(binder: ExpressionBinder, node: ast.TrimFunction): Expression 
 
 function bindCollate(binder: ExpressionBinder, node: ast.CollateExpression): Expression {
   const collation = checkedCollation(node.collation, undefined);
-  return resolveCollate(binder.bind(node.operand), collation);
+  const operand = binder.bind(node.operand);
+  const own = operand.type.collation;
+  // MySQL meets a mix inside the operand before it finds that the collation does not suit it.
+  if (own.charset !== collation.charset) binder.context.strings.requireExact(operand, own);
+  return resolveCollate(operand, collation);
 }
 
 function bindJsonValue(binder: ExpressionBinder, node: ast.JsonValueFunction): Expression {
