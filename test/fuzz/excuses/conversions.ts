@@ -58,7 +58,11 @@ function unicodeForms(one: Subexpression, { conditions }: Circumstances): readon
   const holdsAll = (collation: string): boolean =>
     collation.startsWith('utf16_') || !one.operands.some(collation.startsWith('ascii_') ? hasNonAscii : exceedsLatin1);
   const own = namedAs('IMPLICIT').slice(0, 1).filter(holdsAll).map(inCollation);
-  return [...own, ...[...collations].map(inUtf8mb4)].map((convert) => wrapOperands(one, is('string'), convert));
+  // The operand that selects among the others is read as a number, which for an ENUM or SET is not its text.
+  const selects = /^(IF\(|CASE WHEN |ELT\(\?|MAKE_SET\(\?)/.test(one.shape);
+  return [...own, ...[...collations].map(inUtf8mb4)].map((convert) =>
+    wrapOperands(one, is('string'), (text) => (selects && text === '{0}' ? text : convert(text))),
+  );
 }
 
 /** Gives the strings in each column of a UNION one character set, which is binary if the column has a binary string. */
@@ -156,8 +160,8 @@ export const CONVERSION_EXCUSES: readonly Excuse[] = [
   ),
   {
     kind: 'long-sort-key',
-    statements: ({ template, subexpressions, rewrite }) =>
-      template.includes('ORDER BY ') && subexpressions.some(hasValue(/^.{250}/s))
+    statements: ({ template, subexpressions, error, rewrite }) =>
+      error === undefined && template.includes('ORDER BY ') && subexpressions.some(hasValue(/^.{250}/s))
         ? [withHint(rewrite(), 'SET_VAR(max_sort_length = 1M) SET_VAR(sort_buffer_size = 256M)')]
         : [],
   },
@@ -169,12 +173,18 @@ export const CONVERSION_EXCUSES: readonly Excuse[] = [
   rewriting(
     'bytes-beside-string',
     ({ operands, shape }) =>
-      operands.some(is('binary')) && (operands.some(is('string')) || /REGEXP|JSON|USING/.test(shape)),
+      operands.some(is('binary')) && (operands.some(is('string', 'json')) || /REGEXP|JSON|USING/.test(shape)),
     (one) => {
-      const charset = /^3854 .* to (\w+)$/.exec(one.theirs.error ?? '')?.[1] ?? 'utf8mb4';
-      return [
+      const refusing = /^3854 .* to (\w+)$/.exec(one.theirs.error ?? '')?.[1];
+      const charset = refusing ?? 'utf8mb4';
+      const asStrings = [
         wrapOperands(one, is('binary'), (text) => `IF(${isValidIn(charset, text)}, ${text}, NULL)`),
         wrapOperands(one, is('binary'), (text) => `CONVERT(${text} USING ${charset})`),
+      ];
+      // Both servers have then chosen that character set, and not bytes.
+      if (refusing !== undefined) return asStrings;
+      return [
+        ...asStrings,
         wrapOperands(one, is('string'), (text) => `CAST(${text} AS BINARY)`),
         wrapOperands(one, is('binary'), (text) => `CAST(${text} AS BINARY)`),
       ];

@@ -253,6 +253,13 @@ const RESULTS: readonly Example[] = [
     table: ['c1 TEXT, c2 TEXT CHARSET latin1', "'é', 'x,é,y'"],
   },
   { kind: 'bytes-beside-string', sql: "SELECT {{CONVERT({'a'} USING utf8mb3)} <=> {FROM_BASE64(TO_BASE64({'a😀'}))}}" },
+  { kind: 'bytes-beside-string', sql: "SELECT {{t1.c1} LIKE {UNHEX({'DF'})}} FROM r1 t1", table: ['c1 JSON', "'1'"] },
+  {
+    kind: 'mix-of-character-sets',
+    sql: 'SELECT {IF({t1.c1}, {JSON_UNQUOTE({t1.c2})}, {t1.c1})} FROM r1 t1',
+    table: ["c1 ENUM('a'), c2 JSON", "'a', '1'"],
+    collation: LATIN1,
+  },
   { kind: 'negative-zero-time', sql: "SELECT {CAST({'-0 0 AM'} AS TIME)}" },
   { kind: 'date-as-added-time', sql: "SELECT {ADDTIME({TIME'01:02:03'}, {'2000-01-01 10:11:12'})}" },
   { kind: 'multibyte-positions', sql: "SELECT {POSITION({UNHEX('C3A9')} IN {'abe'})}" },
@@ -467,8 +474,8 @@ const RESULTS: readonly Example[] = [
   },
   {
     kind: 'binary-type-in-json',
-    sql: 'SELECT {JSON_ARRAY({UNHEX({t1.c1})}, {IFNULL({t1.c2}, {NULL})})} FROM r1 t1',
-    table: ['c1 TEXT, c2 BLOB', "'a', 'b'"],
+    sql: 'SELECT {JSON_ARRAY({FROM_BASE64({t1.c1})}, {IFNULL({t1.c2}, {t1.c1})})} FROM r1 t1',
+    table: ['c1 TEXT, c2 BLOB', "'YQ==', 'b'"],
   },
   {
     kind: 'bit-beside-null',
