@@ -33,6 +33,8 @@ export const jsonErrors = {
   jsonVacuousPath: () => error(3153, '42000', "The path expression '$' is not allowed in this context."),
   jsonBadOneOrAllArg: (functionName: string) =>
     error(3154, '42000', `The oneOrAll argument to ${functionName} may take these values: 'one' or 'all'.`),
+  jsonValueOutOfRange: (type: string, column: string, row: number) =>
+    error(3155, '22003', `Out of range JSON value for CAST to ${type} from column ${column} at row ${row}`),
   invalidJsonValueForCast: (type: string, column: string, row: number) =>
     error(3156, '22018', `Invalid JSON value for CAST to ${type} from column ${column} at row ${row}`),
   jsonDocumentTooDeep: () => error(3157, '22032', 'The JSON document exceeds the maximum depth.'),

@@ -146,6 +146,10 @@ export function jsonToDecimal(context: EvaluationContext, { root }: Json, to: st
 export function jsonToInt(context: EvaluationContext, json: Json, unsigned: boolean): number | bigint {
   const { root } = json;
   if (typeof root === 'number' && Math.abs(root) < 2 ** 63) return intOfReal(root, unsigned);
+  if (typeof root === 'number' && !unsigned) {
+    reportDataError(context, sqlErrors.jsonValueOutOfRange('INTEGER', '', 1));
+    return intOfReal(root, unsigned);
+  }
   if (typeof root === 'bigint') return canonicalInt(unsigned ? BigInt.asUintN(64, root) : BigInt.asIntN(64, root));
   if (typeof root !== 'string') return intOfDecimal(context, jsonToDecimal(context, json, 'INTEGER'), unsigned);
   const digits = /^\s*[+-]?\d+/.exec(root)?.[0];

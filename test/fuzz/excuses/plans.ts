@@ -22,8 +22,8 @@ import { numberOf, raises } from './wording.ts';
 
 /** Errors about a value, which only come up if an expression is evaluated for it. */
 export const DATA_ERRORS: ReadonlySet<number> = new Set([
-  1105, 1260, 1264, 1292, 1300, 1301, 1365, 1366, 1411, 1441, 1525, 1690, 3020, 3064, 3141, 3143, 3144, 3146, 3156,
-  3158, 3854,
+  1105, 1260, 1264, 1292, 1300, 1301, 1365, 1366, 1411, 1441, 1525, 1690, 3020, 3064, 3141, 3143, 3144, 3146, 3155,
+  3156, 3158, 3854,
 ]);
 
 /** Returns true if a part of the condition may reject a row, or all rows, before the rest is evaluated. */

@@ -66,7 +66,7 @@ export function comparableValue(printed: string): string {
 const NAMES: readonly (readonly [RegExp, string])[] = [
   [/^(1690 .*? in) '.*/s, '$1'],
   [/^(1264 .* for column) '([^']*\(.*|v)' at row \d+$/s, '$1'],
-  [/^(3156 .* for CAST to) (INTEGER|DECIMAL|DOUBLE) from column .*/s, '$1 a number'],
+  [/^(315[56] .* for CAST to) (INTEGER|DECIMAL|DOUBLE) from column .*/s, '$1 a number'],
   [/^(3156 .* for CAST to) [DT]\S+ from column .*/s, '$1 a date or time'],
   [/^(1441 Datetime function:) \w+/, '$1'],
   [/^(1300 Invalid \w+ character string:) .*/, '$1'],
