@@ -283,7 +283,11 @@ export const OPERAND_EXCUSES: readonly Excuse[] = [
     'number-beyond-bigint',
     ({ operands }) => operands.some(isHugeStringColumn),
     // MySQL reads a column as a signed integer, and any other string as an unsigned one.
-    (one) => wrapOperands(one, isHugeStringColumn, (text) => `CONCAT(${text})`),
+    // It may copy the argument of an aggregate into a temporary table, where that is a column again.
+    (one) =>
+      wrapOperands(one, isHugeStringColumn, (text) =>
+        /^BIT_(AND|OR|XOR)\(/.test(one.shape) ? `CAST(${text} AS SIGNED)` : `CONCAT(${text})`,
+      ),
   ),
   { kind: 'quantified-comparison', forms: asSearches },
   rewriting('last-digit', ({ shape }) => TRANSCENDENTAL.test(shape), withOwnLastDigits),
