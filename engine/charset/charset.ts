@@ -39,11 +39,18 @@ const binary: Codec = {
   canEncode: () => true,
 };
 
+/** With the flag u, a pair of surrogates is one character, which does not match. */
+const UNPAIRED_SURROGATE = /\p{Surrogate}/u;
+
 function utf16(bigEndian: boolean, basicPlaneOnly: boolean): Codec {
   const swap = (bytes: Buffer): Buffer => (bigEndian ? bytes.swap16() : bytes);
   return {
     encode: (text) => swap(Buffer.from(basicPlaneOnly ? text.replace(SURROGATE_PAIRS, '?') : text, 'utf16le')),
-    decode: (bytes) => (bytes.byteLength % 2 === 0 ? swap(Buffer.from(bytes)).toString('utf16le') : undefined),
+    decode: (bytes) => {
+      if (bytes.byteLength % 2 !== 0) return undefined;
+      const text = swap(Buffer.from(bytes)).toString('utf16le');
+      return !basicPlaneOnly && UNPAIRED_SURROGATE.test(text) ? undefined : text;
+    },
     canEncode: (text) => !basicPlaneOnly || text.search(SURROGATE_PAIRS) < 0,
   };
 }
