@@ -154,6 +154,7 @@ const RESULTS: readonly Example[] = [
     sql: 'SELECT {t1.id} FROM r1 t1 WHERE {{t1.c2} BETWEEN {0} AND ({{t1.c1} - {2}})}',
     table: ['c1 INT UNSIGNED, c2 INT', '9, 1', '1, -1'],
   },
+  { kind: 'year-zero-in-sum', sql: "SELECT {SUBDATE({DATE'2020-02-29'}, {737849})}" },
   { kind: 'year-zero-in-sum', sql: "SELECT {SUBDATE({DATE'0001-01-01'}, {1})}" },
   { kind: 'zero-in-date', sql: "SELECT {DATE_FORMAT({1000}, '%W')}" },
   { kind: 'member-as-json', sql: "SELECT {{t1.c1}->'$.b'} FROM r1 t1", table: ["c1 ENUM('1')", "'1'"] },

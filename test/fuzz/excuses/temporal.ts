@@ -10,6 +10,7 @@ import {
   familyOf,
   hasType,
   hasValue,
+  hasZeroDate,
   is,
   isNumber,
   isTemporal,
@@ -314,14 +315,19 @@ export const TEMPORAL_EXCUSES: readonly Excuse[] = [
     'year-zero-in-sum',
     (one) => {
       const start = one.operands[startOfSum(one)];
-      return hasValue(is('year')(start) ? /^0+$/ : /^000[01]-(?!00)/)(start);
+      return (
+        hasValue(is('year')(start) ? /^0+$/ : /^000[01]-(?!00)/)(start) || (start !== undefined && hasZeroDate(one))
+      );
     },
     (one) => {
       const { template, operands } = one;
       const [start, place] = [operands[startOfSum(one)], `{${startOfSum(one)}}`];
       const date = is('year')(start) ? `CONCAT(LPAD(${place}, 4, '0'), '-01-01 00:00:00')` : `(${place})`;
       const [sum, later] = [date, `(${date} + INTERVAL 400 YEAR)`].map((text) => `(${template.replace(place, text)})`);
-      const text = `IF(${later} LIKE '0400-%', INSERT(${later}, 1, 4, '0000'), ${sum})`;
+      // The year 0 has no leap day, so its first day corresponds to January 2 of the year 400.
+      const overflows = `${later} LIKE '0400-01-01%' THEN ${date} - INTERVAL 10000 YEAR`;
+      const inYearZero = `${later} LIKE '0400-%' THEN INSERT(${later}, 1, 4, '0000')`;
+      const text = `(CASE${/^(ADD|SUB)DATE\(| (DAY|WEEK)\b/.test(one.shape) ? ` WHEN ${overflows}` : ''} WHEN ${inYearZero} ELSE ${sum} END)`;
       return is('date')(start) ? [`CAST(${text} AS ${castTypeOf(one)})`, text] : text;
     },
   ),
