@@ -121,7 +121,7 @@ const nullIf = defineControlFlow({
       kind: 'call',
       name: 'nullif',
       args: [value!, isEqual],
-      type: withNullable(withoutYearZerofill(value!.type), true),
+      type: withNullable(value!.type, true),
       coercibility: coercibilityOf(value!),
     };
   },
