@@ -75,6 +75,8 @@ export class FormSearch {
   /** The forms that were needed to make MySQL agree on a subexpression. */
   readonly #forms = new Map<Subexpression, string>();
   #firstKind: string | undefined;
+  /** For each subexpression that was given Shoal's notation, its form before that. */
+  readonly #unsubstituted = new Map<Subexpression, Candidate>();
   /** Each subexpression with MySQL's answer and type for its explicit form. */
   readonly #revisions = new Map<Subexpression, Subexpression>();
   /** The subexpressions, their revisions, and the further forms on which MySQL agrees with Shoal. */
@@ -163,8 +165,12 @@ export class FormSearch {
     const difference = mismatches(latest).find(({ aspect }) => aspect === 'rows');
     const template = difference && substitution(latest, this.#forms.get(one) ?? one.template);
     if (difference === undefined || template === undefined) return;
+    const kind = this.#excuseFor(latest, difference);
+    // A JSON time becomes a JSON string in the other notation, and then compares differently.
+    if (kind !== undefined && is('json')(latest))
+      this.#unsubstituted.set(one, { kind, forms: new Map([[one, this.#forms.get(one) ?? one.template]]) });
     this.#forms.set(one, template);
-    this.#firstKind ??= this.#excuseFor(latest, difference);
+    this.#firstKind ??= kind;
   }
 
   #excuseFor(one: Subexpression, difference: Difference): string | undefined {
@@ -236,5 +242,6 @@ export class FormSearch {
       }
       if (firsts.size > 1) yield { kind, forms: firsts };
     }
+    for (const part of parts) yield* [this.#unsubstituted.get(part) ?? []].flat();
   }
 }

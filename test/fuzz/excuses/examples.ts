@@ -154,6 +154,11 @@ const RESULTS: readonly Example[] = [
     sql: 'SELECT {t1.id} FROM r1 t1 WHERE {{t1.c2} BETWEEN {0} AND ({{t1.c1} - {2}})}',
     table: ['c1 INT UNSIGNED, c2 INT', '9, 1', '1, -1'],
   },
+  {
+    kind: 'long-time-in-json',
+    sql: "SELECT {{CAST({t1.c1} AS JSON)} NOT BETWEEN {'B'} AND {NULL}} FROM r1 t1",
+    table: ['c1 TIME', "'-838:59:59'"],
+  },
   { kind: 'year-zero-in-sum', sql: "SELECT {SUBDATE({DATE'2020-02-29'}, {737849})}" },
   { kind: 'year-zero-in-sum', sql: "SELECT {SUBDATE({DATE'0001-01-01'}, {1})}" },
   { kind: 'zero-in-date', sql: "SELECT {DATE_FORMAT({1000}, '%W')}" },
