@@ -202,7 +202,7 @@ class Copy {
     const { error = '' } = answer;
     const [, column, row] = /^1292 Incorrect date\w* value: '-1' for column '(.+)' at row (\d+)$/.exec(error) ?? [];
     if (column === undefined) return answer;
-    const { rows } = await this.#mysql.run(`SELECT ${oldNames.get(column)} FROM ${SNAPSHOT} ORDER BY id`);
+    const { rows } = await this.#mysql.run(`SELECT ${oldNames.get(column)} + 0 FROM ${SNAPSHOT} ORDER BY id`);
     return { ...answer, error: error.replace("'-1'", `'${rows[Number(row) - 1]?.[0]}'`) };
   }
 

@@ -25,6 +25,7 @@ import {
 } from '../cast/temporal-cast.ts';
 import { valueFormatterOf } from '../cast/text-of.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
+import { doubleType } from '../result-types.ts';
 import {
   type Assignment,
   type AssignmentSite,
@@ -70,7 +71,7 @@ export function assignDateTime(from: FieldType, to: FieldType): Assignment {
     case 'int':
     case 'real':
     case 'decimal': {
-      const text = valueFormatterOf(from);
+      const text = numberFormatterOf(from);
       return (value, site) => fromNumber(decimalOf(value, from), text(value), site);
     }
     case 'json':
@@ -89,6 +90,11 @@ export function assignDateTime(from: FieldType, to: FieldType): Assignment {
       return (value, site) => fromText(formatValueForError(value, text(value)), site);
     }
   }
+}
+
+/** A message shows all digits of a FLOAT, because they decide whether it is a date or time. */
+function numberFormatterOf(from: FieldType): (value: NonNullDatum) => string {
+  return valueFormatterOf(from.name === 'float' ? doubleType() : from);
 }
 
 /** MySQL's messages show a DATETIME or TIMESTAMP with the fraction of the column. */
@@ -217,7 +223,7 @@ export function assignTime(from: FieldType): Assignment {
     case 'int':
     case 'real':
     case 'decimal': {
-      const text = valueFormatterOf(from);
+      const text = numberFormatterOf(from);
       return (value, site) => {
         const { whole, micros } = splitSecondsFraction(site.context, decimalOf(value, from));
         const parsed = timeFromNumber(whole);
