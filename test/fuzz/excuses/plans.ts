@@ -146,7 +146,9 @@ export const PLAN_EXCUSES: readonly Excuse[] = [
       const [operand] = one.operands;
       if (!isTemporal(operand) || !hasZeroDate(operand)) return [];
       const unlessZero = (result: string): readonly string[] => [`IF(({0}) + 0 = 0, ${result}, ${one.template})`];
-      if (/^(DATE|TIMESTAMP)\(\?\)$/.test(one.shape)) return unlessZero(`LEFT({0}, ${one.type === 'DATE' ? 10 : 26})`);
+      // Where MySQL reads a zero date as NULL, its text has to stand in for it.
+      if (one.shape === 'DATE(?)') return ['FROM_DAYS(0)', 'LEFT({0}, 10)'].flatMap(unlessZero);
+      if (one.shape === 'TIMESTAMP(?)') return ['{0}', 'LEFT({0}, 26)'].flatMap(unlessZero);
       return /^(TIMESTAMP|ADDTIME|SUBTIME)\(/.test(one.shape) ? unlessZero('NULL') : [];
     },
   },
