@@ -173,7 +173,7 @@ export function castToAggregated(
       if (options.keepDigits === true || from.class === 'null') return castTo(expression, 'decimal', type.collation);
       if ((from.computedScale ?? 0) > type.scale) return expression;
       // The result of a function such as ASCII may have more digits than MySQL declares.
-      if (from.class === 'int' && expression.kind === 'call')
+      if (from.class === 'int' && expression.kind !== 'constant')
         return resolveCast(expression, { ...type, length: Math.max(type.length, BIGINT_DIGITS + type.scale) });
       return from.class === 'decimal' && from.scale === type.scale ? expression : resolveCast(expression, type);
     case 'int':

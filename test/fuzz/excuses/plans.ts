@@ -117,8 +117,16 @@ function withoutCopies({ template, roots, subexpressions, rewrite }: AnalyzedSta
   const years = selected
     .filter(({ expression }) => is('year')(expression) && template.includes(' UNION '))
     .map(({ expression }) => [expression, `(${expression.template} + 0)`] as const);
+  // A UNION clamps the result of a function such as ASCII to the digits that MySQL declares for it.
+  const clamped = selected
+    .filter(({ expression }) => expression.type === 'BIGINT' && expression.operands.length > 0)
+    .filter((root) =>
+      selected.some((other) => other.columnsAfter === root.columnsAfter && other.expression.type === 'DECIMAL'),
+    )
+    .map(({ expression }) => [expression, `CAST(${expression.template} AS SIGNED)`] as const);
   return [
     withBaseTables(rewrite()),
+    ...(clamped.length > 0 ? [rewrite(new Map(clamped))] : []),
     ...(years.length > 0 ? [rewrite(new Map(years))] : []),
     ...(printed.length > 0 ? [rewrite(new Map(printed))] : []),
     ...(/ (UNION|ORDER BY|GROUP BY) /.test(template) ? [withBaseTables(rewrite(undefined, widened))] : []),
