@@ -171,6 +171,12 @@ interface ComparisonContext {
   readonly options: ResolveOptions;
 }
 
+/** The result of a subquery is data, so an invalid date in it is no mistake in the statement. */
+function readsSubquery(expression: Expression): boolean {
+  if (expression.kind === 'call') return expression.args.some(readsSubquery);
+  return expression.kind === 'parameter' && expression.origin === 'subquery';
+}
+
 /** Casts one side of a comparison. */
 function castOperand(
   expression: Expression,
@@ -190,7 +196,7 @@ function castOperand(
       if (type.class === 'datetime') return expression;
       if (isNumeric(type.class)) return castNumberToDate(expression, date);
       if (!textual || isPlaceholder(expression)) return castNode(expression, datetimeType(6));
-      return strict && isRuntimeConstant(expression)
+      return strict && isRuntimeConstant(expression) && !readsSubquery(expression)
         ? castLiteralToDate(expression, date)
         : castForDateComparison(expression, date, options);
     case 'time':
