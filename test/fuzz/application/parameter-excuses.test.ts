@@ -90,6 +90,17 @@ const EXAMPLES: Readonly<Record<string, Example>> = {
     theirs: answer('0'),
     explicit: { 'SELECT (at = ? OR at = ?)': answer('1') },
   },
+  'parameter-beside-null': {
+    sql: 'SELECT 1 WHERE at < ?',
+    bindings: [binding('abc')],
+    operand: undefined,
+    ours: { ...answer('1'), warnings: ["Warning 1292 Incorrect datetime value: 'abc'"] },
+    theirs: answer('1'),
+    explicit: {
+      "SELECT 1 WHERE at < 'abc'": answer('0'),
+      'SELECT 1 WHERE ? > at': { ...answer('1'), warnings: ["Warning 1292 Incorrect datetime value: 'abc'"] },
+    },
+  },
 };
 
 function falsified(real: Answer): readonly Answer[] {

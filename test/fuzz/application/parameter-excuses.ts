@@ -47,11 +47,18 @@ const EXPLICIT_FORMS: Readonly<Record<string, (execution: Execution) => Explicit
       : undefined,
   'time-in-list': ({ sql, operand }) =>
     operand === 'time' ? { sql: withoutList(sql), literalOf: () => undefined } : undefined,
+  'parameter-beside-null': ({ sql, operand }) =>
+    operand === undefined ? { sql: withParameterFirst(sql), literalOf: () => undefined } : undefined,
 };
 
 /** Writes BETWEEN as two comparisons, if its first operand is a column. */
 function withoutBetween(sql: string): string {
   return sql.replace(/(\w+) BETWEEN \? AND \?/, '($1 >= ? AND $1 <= ?)');
+}
+
+/** MySQL does not convert the right operand of a comparison if the left one is NULL. */
+function withParameterFirst(sql: string): string {
+  return sql.replace(/(?<=WHERE )(\w+) ([<=]) \?/, (_, column, sign) => `? ${sign === '<' ? '>' : '='} ${column}`);
 }
 
 /** Writes IN as a disjunction. */
