@@ -63,6 +63,8 @@ export class Concatenation {
       reportDataError(context, sqlErrors.cutValueGroupConcat(this.#concatenatedRowCount));
       while (this.#byteLength(text) > maxLength)
         text = text.slice(0, -Math.max(1, Math.floor((this.#byteLength(text) - maxLength) / 4)));
+      // The cut may have split a surrogate pair.
+      if (/[\ud800-\udbff]/.test(text.slice(-1))) text = text.slice(0, -1);
       break;
     }
     return this.#type.class === 'bytes' ? bytesOfBinaryString(text) : text;
