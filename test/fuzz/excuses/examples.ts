@@ -164,6 +164,11 @@ const RESULTS: readonly Example[] = [
     sql: 'SELECT {-2.50} FROM r1 t1 UNION ALL SELECT {ASCII({t2.c1})} FROM r1 t2',
     table: ['c1 TEXT', "'n'"],
   },
+  {
+    kind: 'year-zero-in-sum',
+    sql: 'SELECT {DATE_SUB({t1.c1}, INTERVAL 2 HOUR)} FROM r1 t1',
+    table: ['c1 YEAR', '1901', '0'],
+  },
   { kind: 'year-zero-in-sum', sql: "SELECT {SUBDATE({DATE'2020-02-29'}, {737849})}" },
   { kind: 'year-zero-in-sum', sql: "SELECT {SUBDATE({DATE'0001-01-01'}, {1})}" },
   { kind: 'zero-in-date', sql: "SELECT {DATE_FORMAT({1000}, '%W')}" },

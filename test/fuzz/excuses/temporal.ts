@@ -325,9 +325,10 @@ export const TEMPORAL_EXCUSES: readonly Excuse[] = [
       const date = is('year')(start) ? `CONCAT(LPAD(${place}, 4, '0'), '-01-01 00:00:00')` : `(${place})`;
       const [sum, later] = [date, `(${date} + INTERVAL 400 YEAR)`].map((text) => `(${template.replace(place, text)})`);
       // The year 0 has no leap day, so its first day corresponds to January 2 of the year 400.
-      const overflows = `${later} LIKE '0400-01-01%' THEN ${date} - INTERVAL 10000 YEAR`;
+      const firstDay = /^(ADD|SUB)DATE\(| (DAY|WEEK)\b/.test(one.shape) ? '0400-01-02' : '0400-01-01';
+      const overflows = `CONCAT(${later}) < '${firstDay}' THEN ${date} - INTERVAL 10000 YEAR`;
       const inYearZero = `${later} LIKE '0400-%' THEN INSERT(${later}, 1, 4, '0000')`;
-      const text = `(CASE${/^(ADD|SUB)DATE\(| (DAY|WEEK)\b/.test(one.shape) ? ` WHEN ${overflows}` : ''} WHEN ${inYearZero} ELSE ${sum} END)`;
+      const text = `(CASE WHEN ${overflows} WHEN ${inYearZero} ELSE ${sum} END)`;
       return is('date')(start) ? [`CAST(${text} AS ${castTypeOf(one)})`, text] : text;
     },
   ),
