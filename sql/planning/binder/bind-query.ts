@@ -211,7 +211,18 @@ function buildSetOperation(
 
 function castSetOperand(context: BindContext, branch: BoundQuery, columns: readonly PlanColumn[]): LogicalPlan {
   const row = branch.output.map(({ column }) => columnOf(column));
+  for (const [i, { column }] of branch.output.entries()) {
+    const { type } = columns[i] as PlanColumn;
+    const value = type.class === 'bytes' ? selectedExpression(branch.plan, column) : undefined;
+    if (value !== undefined) context.strings.requireExact(value, type.collation);
+  }
   return project(branch.plan, freshColumns(columns, context), castRow(row, columns));
+}
+
+/** Returns the expression of the select list that computes a result column. */
+function selectedExpression(plan: LogicalPlan, column: PlanColumn): Expression | undefined {
+  if (plan.kind === 'projection') return plan.expressions[plan.columns.findIndex(({ uid }) => uid === column.uid)];
+  return 'child' in plan ? selectedExpression(plan.child, column) : undefined;
 }
 
 /* ------------------------------------------------------------------ WITH */
