@@ -481,6 +481,12 @@ const RESULTS: readonly Example[] = [
   {
     kind: 'choice-among-equal-strings',
     sql: 'SELECT t1.c2, {MIN({t1.c1})} FROM r1 t1 GROUP BY t1.c2 WITH ROLLUP',
+    table: ['c1 VARCHAR(5), c2 INT', "'s', 2", "'ß', 1"],
+    collation: 'utf8mb4_general_ci',
+  },
+  {
+    kind: 'choice-among-equal-strings',
+    sql: 'SELECT t1.c2, {MIN({t1.c1})} FROM r1 t1 GROUP BY t1.c2 WITH ROLLUP',
     table: ['c1 TEXT, c2 INT', "'a', 2", "'A', 1"],
   },
   {

@@ -51,8 +51,8 @@ function withoutTrailingZeros(value: string): string {
     .replace(/(?<![\d:])-(?=0(?![\d.:]))/g, '');
 }
 
-function foldString(value: string): string {
-  return decoded(value)
+function foldString(text: string): string {
+  return text
     .normalize('NFD')
     .replace(/\p{M}| +(?=,|$)/gu, '')
     .toUpperCase();
@@ -127,11 +127,14 @@ const NOTATIONS: readonly Notation[] = [
   },
   {
     kind: 'choice-among-equal-strings',
-    normalizer: (parts) => {
+    normalizer: (parts, { tables }) => {
+      // In these collations ß equals s, and not ss.
+      const sharpS = /DATABASE \S+ COLLATE \w+_general_ci/.test(tables) ? 's' : 'ss';
+      const fold = (value: string): string => foldString(decoded(value).replaceAll('ß', sharpS));
       const choosers = parts.filter(({ shape }) => /^(MIN\(|MAX\(|GROUP_CONCAT\(DISTINCT )/.test(shape));
       const strings = choosers.flatMap(({ operands }) => operands.filter(is('string')).flatMap(valuesOf));
-      const isAmbiguous = new Set(strings.map(foldString)).size < strings.length;
-      return isAmbiguous ? foldString : undefined;
+      const isAmbiguous = new Set(strings.map(fold)).size < strings.length;
+      return isAmbiguous ? fold : undefined;
     },
   },
   {
