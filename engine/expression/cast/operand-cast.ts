@@ -9,7 +9,7 @@
 
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import { DateTime, MICROS_PER_DAY, MICROS_PER_HOUR, MICROS_PER_SECOND } from '../../types/date-time.ts';
-import { LENIENT_DATES, lenientDatesIn, parseDateTime } from '../../types/date-time-parse.ts';
+import { dateTimeFromNumber, LENIENT_DATES, lenientDatesIn, parseDateTime } from '../../types/date-time-parse.ts';
 import { canonicalInt, type Datum } from '../../types/datum.ts';
 import { Decimal } from '../../types/decimal.ts';
 import type { FieldType } from '../../types/field-type.ts';
@@ -45,7 +45,6 @@ import {
   textToDateTime,
 } from './temporal-cast.ts';
 import { valueFormatterOf } from './text-of.ts';
-import { comparedDateOf } from './unsuitable-operand.ts';
 
 /** Returns whether the expression has the same value for every row of one execution. */
 export function isRuntimeConstant(expression: Expression): boolean {
@@ -56,6 +55,14 @@ export function isRuntimeConstant(expression: Expression): boolean {
 /** Returns whether the expression is a `?` placeholder, which takes the type of the other operand. */
 export function isPlaceholder(expression: Expression): boolean {
   return expression.kind === 'parameter' && expression.origin === 'marker';
+}
+
+const VARIABLE_COERCIBILITY = 2;
+
+/** Returns whether the expression is a user variable, or a variable of a stored program. Both keep their own type. */
+export function isVariable(expression: Expression): boolean {
+  if (expression.kind === 'parameter') return expression.isVariable === true;
+  return expression.kind === 'constant' && expression.coercibility === VARIABLE_COERCIBILITY;
 }
 
 /**
@@ -243,6 +250,14 @@ function fractionMicros({ sqlMode }: EvaluationContext, number: number, whole: n
   const micros = (number - whole) * MICROS_PER_SECOND;
   // A double is inexact, so a value just below a whole microsecond counts as that microsecond.
   return sqlMode.timeTruncateFractional ? Math.trunc(micros + Math.sign(micros) / 20) : Math.round(micros);
+}
+
+/**
+ * Every month may have 31 days here, so that 20200231 can end a range. Under NO_ZERO_IN_DATE, a number such as 100000
+ * is not read as 2010-00-00.
+ */
+export function comparedDateOf({ sqlMode }: EvaluationContext, number: number): DateTime | undefined {
+  return dateTimeFromNumber(number, { zeroDate: true, zeroInDate: !sqlMode.noZeroInDate, invalidDates: true })?.value;
 }
 
 /** Sorts between the zero date and all other dates, which is where small numbers belong. */

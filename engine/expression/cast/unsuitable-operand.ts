@@ -6,8 +6,7 @@
 
 import { instantOf } from '../../encoding/time-zone-shift.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
-import type { DateTime } from '../../types/date-time.ts';
-import { dateFollowsRules, dateTimeFromNumber, LENIENT_DATES } from '../../types/date-time-parse.ts';
+import { dateFollowsRules, LENIENT_DATES } from '../../types/date-time-parse.ts';
 import { MAX_TIME_MICROS, parseTime, timeFromNumber } from '../../types/time-value.ts';
 import { isInTimestampRange } from '../assignment/assign-temporal.ts';
 import type { ResolveOptions } from '../definition.ts';
@@ -15,6 +14,7 @@ import { reportDataError, reportTruncated } from '../diagnostics.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
 import type { ColumnExpression, Expression } from '../expression.ts';
 import { isNumeric, isTemporal } from '../functions/type-groups.ts';
+import { comparedDateOf, isPlaceholder, isVariable } from './operand-cast.ts';
 import { timeConverter } from './temporal-cast.ts';
 import { valueFormatterOf } from './text-of.ts';
 
@@ -24,6 +24,8 @@ export function checkTemporalOperands(args: readonly Expression[], options: Reso
   if (column === undefined) return;
   const { name } = column.type;
   for (const arg of args) {
+    // MySQL converts no variable to the type of the column.
+    if (isVariable(arg)) continue;
     if (name === 'time' && arg.type.class === 'json') options.checkAtStart?.(arg, timeConverter(arg.type));
     if (!isNumeric(arg.type.class) && !(name === 'time' && isString(arg))) continue;
     options.checkAtStart?.(arg, (context, value) => {
@@ -53,19 +55,11 @@ function isTemporalColumn(expression: Expression): expression is ColumnExpressio
 
 /** A placeholder does not count, because it takes the type of the other operand. */
 function isString(expression: Expression): boolean {
-  return expression.type.class === 'string' && !(expression.kind === 'parameter' && expression.origin === 'marker');
+  return expression.type.class === 'string' && (isVariable(expression) || !isPlaceholder(expression));
 }
 
 function readsColumn(expression: Expression): boolean {
   return expression.kind === 'call' ? expression.args.some(readsColumn) : expression.kind === 'column';
-}
-
-/**
- * Every month may have 31 days here, so that 20200231 can end a range. Under NO_ZERO_IN_DATE, a number such as 100000
- * is not read as 2010-00-00.
- */
-export function comparedDateOf({ sqlMode }: EvaluationContext, number: number): DateTime | undefined {
-  return dateTimeFromNumber(number, { zeroDate: true, zeroInDate: !sqlMode.noZeroInDate, invalidDates: true })?.value;
 }
 
 /** The largest number that is a date without a time of day. */

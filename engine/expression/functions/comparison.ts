@@ -33,6 +33,7 @@ import {
   isBigintBesideDouble,
   isPlaceholder,
   isRuntimeConstant,
+  isVariable,
   reportingInvalidTime,
   yearAsDate,
 } from '../cast/operand-cast.ts';
@@ -52,7 +53,6 @@ import { isNumeric, isTemporal, isTextual } from './type-groups.ts';
 
 export type ComparisonOperator = (typeof COMPARISONS)[number];
 
-const USER_VARIABLE_COERCIBILITY = 2;
 const EQUALITY_OPERATORS: ReadonlySet<string> = new Set(['=', '<=>', '<>', ' IN ']);
 
 /** The common representation in which operands are compared. */
@@ -89,7 +89,7 @@ function isJsonLiteralAgainstBigint(json: Expression, beside: Expression): boole
 
 function hasOnlyLiterals(expression: Expression): boolean {
   if (expression.kind === 'call') return expression.args.length > 0 && expression.args.every(hasOnlyLiterals);
-  if (expression.kind === 'constant') return expression.coercibility !== USER_VARIABLE_COERCIBILITY;
+  if (expression.kind === 'constant') return !isVariable(expression);
   return expression.kind === 'parameter' && expression.origin === undefined;
 }
 
@@ -171,12 +171,6 @@ interface ComparisonContext {
   readonly options: ResolveOptions;
 }
 
-/** The result of a subquery is data, so an invalid date in it is no mistake in the statement. */
-function readsSubquery(expression: Expression): boolean {
-  if (expression.kind === 'call') return expression.args.some(readsSubquery);
-  return expression.kind === 'parameter' && expression.origin === 'subquery';
-}
-
 /** Casts one side of a comparison. */
 function castOperand(
   expression: Expression,
@@ -195,8 +189,10 @@ function castOperand(
     case 'datetime':
       if (type.class === 'datetime') return expression;
       if (isNumeric(type.class)) return castNumberToDate(expression, date);
-      if (!textual || isPlaceholder(expression)) return castNode(expression, datetimeType(6));
-      return strict && isRuntimeConstant(expression) && !readsSubquery(expression)
+      if (!textual || (isPlaceholder(expression) && !isVariable(expression)))
+        return castNode(expression, datetimeType(6));
+      // The result of a subquery is data, so an invalid date in it is no mistake in the statement.
+      return strict && isRuntimeConstant(expression) && !hasSubquery(expression) && !isPlaceholder(expression)
         ? castLiteralToDate(expression, date)
         : castForDateComparison(expression, date, options);
     case 'time':
