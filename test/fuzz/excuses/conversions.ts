@@ -233,7 +233,7 @@ export const CONVERSION_EXCUSES: readonly Excuse[] = [
   ),
   rewriting(
     'unused-operand',
-    ({ ours, theirs, operands }) => ours.error !== undefined && theirs.error === undefined && operands.some(hasNull),
+    ({ ours, theirs, operands }) => ours.error !== undefined && theirs.error !== ours.error && operands.some(hasNull),
     (one) => wrapOperands(one, hasNull, (text) => `IFNULL(${text}, 1)`),
   ),
   rewriting(

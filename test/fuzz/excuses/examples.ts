@@ -85,6 +85,12 @@ const RESULTS: readonly Example[] = [
     sql: 'SELECT {{-1} IN ({t1.c1}, {NULL}, {2})} FROM r1 t1',
     table: ['c1 BIGINT UNSIGNED', '18446744073709551615'],
   },
+  {
+    kind: 'mixed-in-list',
+    sql: "SELECT {{'10'} IN ({TRUE}, {t1.c1})} FROM r1 t1",
+    table: ['c1 TIMESTAMP NULL', '0', "'2020-01-02'"],
+    conditions: LENIENT,
+  },
   { kind: 'invalid-offset-as-time', sql: "SELECT {CAST({'2020-01-01 00:00:00-01:00:00'} AS TIME)}" },
   {
     kind: 'condition-in-json',

@@ -20,7 +20,7 @@ import {
   valuesOf,
   wrapOperands,
 } from './subexpressions.ts';
-import { castTypeOf } from './temporal.ts';
+import { asDateText, castTypeOf } from './temporal.ts';
 
 const isMember = hasType(/^(ENUM|SET)/);
 const isHexLiteral = ({ sql }: Subexpression): boolean => /^(0x|[bX]')/.test(sql);
@@ -33,6 +33,15 @@ function asComparisons(one: Subexpression): string {
   if (!/^\? (NOT )?IN \(\?/.test(one.shape)) return one.template;
   const equalities = one.operands.slice(1).map((_, i) => `({0}) = ({${i + 1}})`);
   return `(${not}(${equalities.join(' OR ')}))`;
+}
+
+/** Spells out the comparisons of a string with the dates in a list, because `=` refuses a literal that is no date. */
+function withStringsAsDates(one: Subexpression): readonly string[] {
+  const { operands } = one;
+  if (!isText(operands[0]) || !operands.some(is('date'))) return [];
+  const asDates = (equality: string, at: string): string =>
+    is('date')(operands[Number(at)]) ? `${asDateText('({0})')} = ${asDateText(`({${at}})`)}` : equality;
+  return [asComparisons(one).replace(/\(\{0\}\) = \(\{(\d)\}\)/g, asDates)];
 }
 
 function isCondition(one: Subexpression): boolean {
@@ -171,7 +180,7 @@ export const OPERAND_EXCUSES: readonly Excuse[] = [
     (one) =>
       /^\? (NOT )?IN \(\?/.test(one.shape) &&
       (new Set(one.operands.map(({ type }) => type)).size > 1 || one.operands.every(is('time'))),
-    asComparisons,
+    (one) => [asComparisons(one), ...withStringsAsDates(one)],
   ),
   rewriting(
     'collation-inside-hash',

@@ -66,7 +66,7 @@ export function mixesTemporal(operands: readonly Subexpression[]): boolean {
   return typed.some(isTemporal) && new Set(typed.map(familyOf)).size > 1;
 }
 
-const asDateText = (text: string): string =>
+export const asDateText = (text: string): string =>
   `IF(${text} IS NULL, NULL, IFNULL(DATE_FORMAT(${text}, '%Y-%m-%d %T.%f'), '0000-00-00 00:00:00.000000'))`;
 
 /** The operands are brought to one of the types among them. */
