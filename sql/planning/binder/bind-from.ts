@@ -325,6 +325,8 @@ function materializeIfNeeded(context: BindContext, { query, alias }: ast.Derived
 function readCte(context: BindContext, cte: CteBinding, alias: string): BoundQuery {
   const output = cte.output.map((item) => ({ ...item, column: { ...item.column, uid: context.nextUid() } }));
   const columns = output.map((item) => item.column);
+  for (const [i, { column }] of cte.output.entries())
+    context.strings.addSources(columnOf(columns[i] as PlanColumn), [columnOf(column)]);
   return { plan: { kind: 'cte-reference', definition: cte.definition, alias, columns }, output };
 }
 

@@ -152,7 +152,10 @@ function commonColumns(
   return (rows[0] ?? []).map((_, i) => {
     const values = rows.map((row) => row[i] as Expression);
     const { type } = aggregateTypes(values, operation, context.resolveOptions);
-    return { uid: context.nextUid(), type, name: nameAt(i) };
+    const column = { uid: context.nextUid(), type, name: nameAt(i) };
+    context.strings.addSources(columnOf(column), values);
+    if (type.class === 'bytes') context.strings.requireExact(columnOf(column), type.collation);
+    return column;
   });
 }
 
@@ -211,18 +214,7 @@ function buildSetOperation(
 
 function castSetOperand(context: BindContext, branch: BoundQuery, columns: readonly PlanColumn[]): LogicalPlan {
   const row = branch.output.map(({ column }) => columnOf(column));
-  for (const [i, { column }] of branch.output.entries()) {
-    const { type } = columns[i] as PlanColumn;
-    const value = type.class === 'bytes' ? selectedExpression(branch.plan, column) : undefined;
-    if (value !== undefined) context.strings.requireExact(value, type.collation);
-  }
   return project(branch.plan, freshColumns(columns, context), castRow(row, columns));
-}
-
-/** Returns the expression of the select list that computes a result column. */
-function selectedExpression(plan: LogicalPlan, column: PlanColumn): Expression | undefined {
-  if (plan.kind === 'projection') return plan.expressions[plan.columns.findIndex(({ uid }) => uid === column.uid)];
-  return 'child' in plan ? selectedExpression(plan.child, column) : undefined;
 }
 
 /* ------------------------------------------------------------------ WITH */

@@ -78,6 +78,13 @@ function alwaysReturnsRow({ body, limit }: ast.QueryExpression): boolean {
 }
 
 function scalarColumns(binder: ExpressionBinder, query: Subquery): Expression[] {
+  const values = scalarValues(binder, query);
+  for (const [i, { column }] of query.output.entries())
+    binder.context.strings.addSources(values[i] as Expression, [columnOf(column)]);
+  return values;
+}
+
+function scalarValues(binder: ExpressionBinder, query: Subquery): Expression[] {
   const { context } = binder;
   const only = query.output[0]?.column;
   if (!query.isCorrelated && query.output.length === 1 && only !== undefined) {

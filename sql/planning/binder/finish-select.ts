@@ -81,7 +81,9 @@ function outputColumn(end: SelectTail, own: ReadonlySet<number>, expression: Exp
   const coercibility = coercibilityOf(expression);
   if (expression.kind === 'column' && own.has(expression.index))
     return { uid: expression.index, type, name: expression.name, coercibility };
-  return { uid: end.context.nextUid(), type, name, coercibility };
+  const column = { uid: end.context.nextUid(), type, name, coercibility };
+  end.context.strings.addSources(columnOf(column), [expression]);
+  return column;
 }
 
 /** DISTINCT and window functions make MySQL store the select list in a temporary table, which rounds quotients. */

@@ -33,6 +33,8 @@ export class StatementStringChecks implements StringChecks {
   readonly functionResults = new Set<number>();
   /** The fixed operands whose characters are kept, each with the function that refuses them instead. */
   readonly #kept = new Map<Expression, () => void>();
+  /** The expressions that compute the result columns of queries, by the key of the expression that reads them. */
+  readonly #sources = new Map<string, readonly Expression[]>();
   readonly #statement: CheckedStatement;
   readonly #isInDefinition: () => boolean;
 
@@ -82,12 +84,20 @@ export class StatementStringChecks implements StringChecks {
     if (this.#kept.size > 0 && !UNICODE_CHARSETS.has(collation.charset)) this.#refuseKept(operand);
   }
 
-  #refuseKept(operand: Expression): void {
+  /** Lets `requireExact` follow a result of a query, which is read as a column or parameter, to its expressions. */
+  addSources(result: Expression, sources: readonly Expression[]): void {
+    if (this.#kept.size > 0) this.#sources.set(keyOf(result), sources);
+  }
+
+  /** `followed` keeps a result that is read many times from being followed as often. */
+  #refuseKept(operand: Expression, followed = new Set<Expression>()): void {
+    if (followed.has(operand)) return;
+    followed.add(operand);
     this.#kept.get(operand)?.();
-    if (operand.kind !== 'call') return;
     const { class: typeClass, collation } = operand.type;
-    if (typeClass === 'bytes' || (typeClass === 'string' && !COMPLETE_CHARSETS.has(collation.charset)))
-      for (const arg of operand.args) this.#refuseKept(arg);
+    if (typeClass !== 'bytes' && (typeClass !== 'string' || COMPLETE_CHARSETS.has(collation.charset))) return;
+    const sources = operand.kind === 'call' ? operand.args : this.#sources.get(keyOf(operand));
+    for (const source of sources ?? []) this.#refuseKept(source, followed);
   }
 
   /**
@@ -114,6 +124,10 @@ export class StatementStringChecks implements StringChecks {
   #tolerate(error: SqlError, instead: string): void {
     this.#statement.checks?.set(error.message, (context) => reportTolerated(context, error, instead));
   }
+}
+
+function keyOf(expression: Expression): string {
+  return 'index' in expression ? `${expression.kind} ${expression.index}` : '';
 }
 
 function leavesOf(expression: Expression): readonly Expression[] {
