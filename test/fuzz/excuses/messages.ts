@@ -339,9 +339,7 @@ export const MESSAGE_RULES: readonly MessageRule[] = [
       side === 'ours' &&
       /^(1267|1270|3854) /.test(message) &&
       subexpressions.some(
-        (one) =>
-          raises(one.theirs, message) ||
-          (one.ours.error === message && isUnconvertible(message, one.theirs.error ?? '', subexpressions)),
+        ({ theirs }) => raises(theirs, message) || isUnconvertible(message, theirs.error ?? '', subexpressions),
       ) &&
       roots.some(
         ({ clause, expression }) =>
