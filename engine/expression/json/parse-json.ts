@@ -283,7 +283,7 @@ class Parser {
     if (character === closer) return this.#closeContainer();
     if (character !== ',') {
       const item = closer === ']' ? 'an array element' : 'an object member';
-      throw this.#error(`Missing a comma or ${closer} after ${item}.`, this.#offset);
+      throw this.#error(`Missing a comma or '${closer}' after ${item}.`, this.#offset);
     }
     this.#offset++;
     this.#skipWhitespace();
