@@ -171,6 +171,11 @@ export const CONVERSION_EXCUSES: readonly Excuse[] = [
     ({ operands: [operand] }) => `GROUP_CONCAT({0} ORDER BY ${jsonRank('{0}', operand!)})`,
   ),
   rewriting(
+    'regexp-of-bytes',
+    (one) => /^REGEXP_(REPLACE|SUBSTR)\(/.test(one.shape) && is('binary')(one) && hasNonAscii(one),
+    ({ template }) => `UNHEX(HEX(${template}))`,
+  ),
+  rewriting(
     'bytes-beside-string',
     ({ operands, shape }) =>
       operands.some(is('binary')) && (operands.some(is('string', 'json')) || /REGEXP|JSON|USING/.test(shape)),

@@ -23,6 +23,11 @@ const LATIN1 = 'latin1_swedish_ci';
 const REPEATED_HOUR = ['c1 TIMESTAMP NULL', "'2025-10-26 00:45:00+00:00'", "'2025-10-26 01:15:00+00:00'"] as const;
 
 const RESULTS: readonly Example[] = [
+  {
+    kind: 'regexp-of-bytes',
+    sql: "SELECT {REGEXP_REPLACE({t1.c1}, '[a-c]+', 'X')} FROM r1 t1",
+    table: ['c1 BLOB', "'Malmö'"],
+  },
   { kind: 'date-string-as-time', sql: "SELECT {ADDTIME({'2020-02-29'}, {'23:59:59'})}" },
   {
     kind: 'date-string-as-time',
