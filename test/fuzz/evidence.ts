@@ -180,6 +180,8 @@ class Analyzer {
     const [type = 'UNKNOWN'] = [theirs, ours, ...singleRows.map((row) => row.theirs)].flatMap(({ types }) => types);
     const [, alias, column] = /^(\w+)\.([a-z][\w\p{L}]*)$/u.exec(sql) ?? [];
     const declared = alias && column && declaredType(this.#definitions.get(this.#tableOf(alias)) ?? '', column);
+    // Without rows, every form of an expression would agree with Shoal.
+    const shown = singleRows.find((row) => hasNoRows && (theirs.error ?? row.ours.error ?? row.theirs.error) === undefined);
     const subexpression = {
       ...composite,
       sql,
@@ -187,9 +189,7 @@ class Analyzer {
       type: declared ?? type,
       isColumn: declared !== undefined,
       isConstant: named.size === 0,
-      source,
-      ours,
-      theirs,
+      ...(shown ?? { source, ours, theirs }),
       singleRows,
     };
     this.found.set(sql, subexpression);
