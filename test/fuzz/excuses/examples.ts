@@ -287,6 +287,7 @@ const RESULTS: readonly Example[] = [
     table: ["c1 ENUM('a'), c2 JSON", "'a', '1'"],
     collation: LATIN1,
   },
+  { kind: 'stored-negative-zero', sql: 'UPDATE r1 SET c1 = c1 % 2 ORDER BY id', table: ['c1 DOUBLE', '-2', '2.5'] },
   { kind: 'negative-zero-time', sql: "SELECT {CAST({'-0 0 AM'} AS TIME)}" },
   { kind: 'date-as-added-time', sql: "SELECT {ADDTIME({TIME'01:02:03'}, {'2000-01-01 10:11:12'})}" },
   { kind: 'multibyte-positions', sql: "SELECT {POSITION({UNHEX('C3A9')} IN {'abe'})}" },

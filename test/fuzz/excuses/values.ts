@@ -89,6 +89,13 @@ const NOTATIONS: readonly Notation[] = [
         : undefined,
   },
   {
+    kind: 'stored-negative-zero',
+    normalizer: (_parts, { sql, rows }, type) =>
+      /^(INSERT|REPLACE|UPDATE) /.test(sql) && /^(DOUBLE|FLOAT)/.test(type) && !rows?.ours.flat().includes('-0')
+        ? (value) => value.replace(/^-0$/, '0')
+        : undefined,
+  },
+  {
     kind: 'zero-fraction-of-second',
     normalizer: (parts) =>
       parts.some(({ operands }) => operands.some(is('string', 'binary', 'null')) || mixesTemporal(operands))
