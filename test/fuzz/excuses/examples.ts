@@ -28,6 +28,11 @@ const RESULTS: readonly Example[] = [
     sql: "SELECT {REGEXP_REPLACE({t1.c1}, '[a-c]+', 'X')} FROM r1 t1",
     table: ['c1 BLOB', "'Malmö'"],
   },
+  {
+    kind: 'bytes-beside-string',
+    sql: "SELECT {{t1.c1} BETWEEN {'b'} AND {CHAR({t1.c2})}} FROM r1 t1",
+    table: ['c1 VARCHAR(5), c2 INT', "'a', 165"],
+  },
   { kind: 'date-string-as-time', sql: "SELECT {ADDTIME({'2020-02-29'}, {'23:59:59'})}" },
   {
     kind: 'date-string-as-time',

@@ -11,6 +11,7 @@ import { DATA_ERRORS } from './plans.ts';
 import {
   COMPARING,
   choicesOf,
+  comparedOf,
   DATE,
   hasNull,
   hasValue,
@@ -277,9 +278,11 @@ export const MESSAGE_RULES: readonly MessageRule[] = [
       const [, charset, digits = ''] = /^1300 Invalid (\w+) character string: '(\w+)'$/.exec(message) ?? [];
       const bytes = Buffer.from(digits, 'hex');
       const areInvalid = charset === 'ascii' ? !isAscii(bytes) : charset?.startsWith('utf8') === true && !isUtf8(bytes);
-      const values = subexpressions.filter(is('binary')).flatMap(valuesOf);
+      // Shoal does not convert the operands after the one that decides a comparison.
+      const skipped = subexpressions.flatMap((one) => comparedOf(one).slice(2));
+      const values = (side === 'ours' ? subexpressions : skipped).filter(is('binary')).flatMap(valuesOf);
       // The message shows at most 32 bytes.
-      return side === 'ours' && areInvalid && values.some((value) => value.slice(0, 32) === bytes.toString('latin1'));
+      return areInvalid && values.some((value) => value.slice(0, 32) === bytes.toString('latin1'));
     },
   },
   {
