@@ -117,7 +117,8 @@ export class FormSearch {
       if (agrees) yield { kind, sql: this.rewrite(forms) };
     }
     const rewrite = this.rewrite.bind(this);
-    const statement: AnalyzedStatement = { ...this.#analysis, ...this.#circumstances, error, rewrite };
+    const revised = this.#latest.bind(this);
+    const statement: AnalyzedStatement = { ...this.#analysis, ...this.#circumstances, error, revised, rewrite };
     for (const { kind, statements } of EXCUSES) for (const sql of statements?.(statement) ?? []) yield { kind, sql };
   }
 

@@ -66,12 +66,12 @@ function unicodeForms(one: Subexpression, { conditions }: Circumstances): readon
 }
 
 /** Gives the strings in each column of a UNION one character set, which is binary if the column has a binary string. */
-function withUnitedCharsets({ template, roots, error = '', rewrite }: AnalyzedStatement): readonly string[] {
+function withUnitedCharsets({ template, roots, error = '', revised, rewrite }: AnalyzedStatement): readonly string[] {
   if (!template.includes(' UNION ')) return [];
   const selected = roots.filter(({ clause }) => clause === 'select list');
   const wrapped = template.replace(/\{(\d+)\}/g, (text, at: string) => {
     const root = roots[Number(at)]!;
-    if (!selected.includes(root) || !is('string')(root.expression)) return text;
+    if (!selected.includes(root) || !is('string')(revised(root.expression))) return text;
     const column = selected.filter(({ columnsAfter }) => columnsAfter === root.columnsAfter);
     if (column.some(({ expression }) => is('binary')(expression))) return `CAST(${text} AS BINARY)`;
     // MySQL may convert latin1 to ascii, and utf8mb4 to utf8mb3, which loses characters.

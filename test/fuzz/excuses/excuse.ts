@@ -24,6 +24,8 @@ export type Forms = ReadonlyMap<Subexpression, string>;
 export interface AnalyzedStatement extends Analysis, Circumstances {
   /** MySQL's error for the statement, with the explicit forms that were found so far. */
   readonly error: string | undefined;
+  /** Returns the subexpression with the type and values of its explicit form. */
+  revised(one: Subexpression): Subexpression;
   /** Returns the statement with those forms and with `more`, in its own template or in another. */
   rewrite(more?: Forms, template?: string): string;
 }

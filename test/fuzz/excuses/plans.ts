@@ -97,10 +97,10 @@ export const withBaseTables = (sql: string): string => sql.replace(/\(SELECT \* 
 const widen = (text: string): string => `IF(TRUE, ${text}, REPEAT(${text}, 1000))`;
 
 /** Returns forms in which MySQL needs no temporary table for a value, or has one that holds the whole value. */
-function withoutCopies({ template, roots, subexpressions, rewrite }: AnalyzedStatement): readonly string[] {
+function withoutCopies({ template, roots, subexpressions, revised, rewrite }: AnalyzedStatement): readonly string[] {
   const widened = template.replace(/\{(\d+)\}/g, (text, at: string) => {
     const { clause, expression } = roots[Number(at)]!;
-    return clause === 'select list' && isText(expression) ? widen(text) : text;
+    return clause === 'select list' && isText(revised(expression)) ? widen(text) : text;
   });
   const hasQuotient = (one: Subexpression): boolean => hasType(/^DECIMAL/)(one) && one.sql.includes(' / ');
   const extremes = subexpressions
