@@ -11,6 +11,7 @@ import {
   hasValue,
   hex,
   is,
+  isMember,
   isNumber,
   isTemporal,
   isText,
@@ -60,9 +61,15 @@ function unicodeForms(one: Subexpression, { conditions }: Circumstances): readon
   const own = namedAs('IMPLICIT').slice(0, 1).filter(holdsAll).map(inCollation);
   // The operand that selects among the others is read as a number, which for an ENUM or SET is not its text.
   const selects = /^(IF\(|CASE WHEN |ELT\(\?|MAKE_SET\(\?)/.test(one.shape);
-  return [...own, ...[...collations].map(inUtf8mb4)].map((convert) =>
-    wrapOperands(one, is('string'), (text) => (selects && text === '{0}' ? text : convert(text))),
-  );
+  const converting = (test: (operand: Subexpression) => boolean) => (convert: (text: string) => string) =>
+    wrapOperands(one, test, (text) => (selects && text === '{0}' ? text : convert(text)));
+  // A converted member has lost its number. The constants beside it can give way, unless that loses a character.
+  const keepsMember = choicesOf(one).some(isMember) && !one.ours.rows.some(([value]) => value?.includes('?'));
+  const besideMember = keepsMember ? namedAs('IMPLICIT').slice(0, 1).map(inCollation) : [];
+  return [
+    ...besideMember.map(converting((operand) => is('string')(operand) && !isMember(operand))),
+    ...[...own, ...[...collations].map(inUtf8mb4)].map(converting(is('string'))),
+  ];
 }
 
 /** Gives the strings in each column of a UNION one character set, which is binary if the column has a binary string. */
@@ -148,8 +155,10 @@ export const CONVERSION_EXCUSES: readonly Excuse[] = [
   rewriting('collation-of-number', keepsCollation, ({ template }) => `((${template}) + 0)`),
   rewriting(
     'replace-inside-conversion',
-    ({ shape, operands: [operand] }) =>
-      /^CONVERT\(|^CAST\(\? AS CHAR/.test(shape) && is('string')(operand) && operand!.operands.length > 0,
+    ({ shape, operands: [operand] }, { tables }) =>
+      /^CONVERT\(|^CAST\(\? AS CHAR/.test(shape) &&
+      is('string')(operand) &&
+      (operand!.operands.length > 0 || (hasUtf16(tables) && isMember(operand))),
     // IFNULL labels the bytes with the character set of the expression.
     ({ template }) => template.replace('{0}', 'IFNULL({0}, NULL)'),
   ),

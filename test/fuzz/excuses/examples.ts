@@ -58,6 +58,11 @@ const RESULTS: readonly Example[] = [
     sql: 'SELECT {SUM(DISTINCT {t1.c1})} FROM r1 t1',
     table: ['c1 DATETIME(3)', "'2020-01-02 03:04:05.678'"],
   },
+  {
+    kind: 'repeated-hour',
+    sql: "SELECT {COUNT(DISTINCT {t1.c1})} FROM r1 t1",
+    table: ["c1 TIMESTAMP NULL", "'2025-10-26 00:30:00+00:00'", "'2025-10-26 01:30:00+00:00'"],
+  },
   { kind: 'repeated-hour', sql: 'SELECT {MAX({t1.c1})} FROM r1 t1', table: REPEATED_HOUR },
   { kind: 'repeated-hour', sql: 'UPDATE r1 SET c1 = {IFNULL({r1.c1}, {NULL})} ORDER BY id', table: REPEATED_HOUR },
   { kind: 'daylight-saving-after-2037', sql: 'SELECT {FROM_UNIXTIME({65535} * 86400)}' },
@@ -74,6 +79,11 @@ const RESULTS: readonly Example[] = [
   },
   { kind: 'nullif-result', sql: "SELECT {YEARWEEK({NULLIF({'2020-02-29'}, {NULL})})}" },
   { kind: 'nullif-result', sql: "SELECT {NULLIF({DATE'2020-01-02'}, {NULL})}" },
+  {
+    kind: 'result-read-as-other-type',
+    sql: "SELECT {REVERSE({IFNULL({t1.c1}, {1})})} FROM r1 t1",
+    table: ["c1 FLOAT", "12.34"],
+  },
   { kind: 'result-read-as-other-type', sql: "SELECT {{DAYNAME({'2020-01-02'})} + 0}" },
   {
     kind: 'row-in-with-fractions',
@@ -255,6 +265,12 @@ const RESULTS: readonly Example[] = [
     kind: 'json-order-in-group',
     sql: 'SELECT {GROUP_CONCAT({t1.c1} ORDER BY 1)} FROM r1 t1',
     table: ['c1 JSON', "'[1]'", "'10'", "'9'"],
+  },
+  {
+    kind: 'mix-of-character-sets',
+    sql: "SELECT {t1.id} FROM r1 t1 WHERE {CASE WHEN {FALSE} THEN {'a😀'} ELSE {t1.c1} END}",
+    table: ["c1 SET('x','y')", "'x'", "''"],
+    collation: LATIN1,
   },
   {
     kind: 'mix-of-character-sets',

@@ -118,6 +118,18 @@ function isTrueConversion(message: string, { subexpressions, roots = [] }: Case)
     .some((one) => hasComparableValue(one, value));
 }
 
+/** DIV warns about a quotient that is no BIGINT before it fails, and the statement may never need its result. */
+function isOverflowingQuotient(message: string, { subexpressions }: Case): boolean {
+  const quotient = /^1292 Truncated incorrect DECIMAL value: '(-?[\d.]+)'$/.exec(message)?.[1];
+  const isQuotient = (value: number): boolean => Math.abs(value / Number(quotient) - 1) < 1e-4;
+  return subexpressions.some(
+    ({ shape, theirs, operands: [dividend, divisor] }) =>
+      shape === '? DIV ?' &&
+      theirs.error?.startsWith('1690 ') === true &&
+      valuesOf(dividend!).some((a) => valuesOf(divisor!).some((b) => isQuotient(Number(a) / Number(b)))),
+  );
+}
+
 /** Returns true if an operand is a JSON value that the message's type cannot hold, and is converted to that type. */
 function isTrueJsonConversion(message: string, { subexpressions }: Case): boolean {
   const type = /^3156 Invalid JSON value for CAST to (\w+)/.exec(message)?.[1];
@@ -229,7 +241,8 @@ export const MESSAGE_RULES: readonly MessageRule[] = [
         return true;
       if (side === 'ours' && message.startsWith('1105 Cast to signed converted '))
         return found.subexpressions.some((one) => isNumber(one) && one.operands.filter(isText).some(reaches(2 ** 63)));
-      if (side === 'ours') return isTrueConversion(message, found) || isTrueJsonConversion(message, found);
+      if (side === 'ours')
+        return [isTrueConversion, isTrueJsonConversion, isOverflowingQuotient].some((test) => test(message, found));
       if (message === NO_DECIMAL) return found.subexpressions.some(({ operands }) => operands.some(isText));
       const conversion = failedConversion(message);
       // This is the zero date, or the largest DOUBLE without its exponent.

@@ -13,6 +13,7 @@ import {
   hasValue,
   hasZeroDate,
   is,
+  isMember,
   isNumber,
   isTemporal,
   isText,
@@ -22,7 +23,6 @@ import {
 } from './subexpressions.ts';
 import { asDateText, castTypeOf } from './temporal.ts';
 
-const isMember = hasType(/^(ENUM|SET)/);
 const isHexLiteral = ({ sql }: Subexpression): boolean => /^(0x|[bX]')/.test(sql);
 const isHugeStringColumn = (one: Subexpression): boolean => one.isColumn && isText(one) && hasValue(/^ *\d{19}/)(one);
 
@@ -69,7 +69,7 @@ function asOwnType(one: Subexpression): readonly string[] {
   if (isNumber(one)) {
     const scale = valuesOf(one)[0]?.split('.')[1]?.length ?? 0;
     const casts = one.type === 'DECIMAL' ? [`CAST(${one.template} AS DECIMAL(65, ${scale}))`] : [];
-    return [`(${one.template} * 1)`, ...casts];
+    return [`(${one.template} * 1)`, ...(one.type === 'FLOAT' ? [`CAST(${one.template} AS FLOAT)`] : casts)];
   }
   if (is('json')(one) || (choicesOf(one).some(is('json')) && choicesOf(one).every(is('json', 'null'))))
     return [`CAST(${one.template} AS JSON)`];

@@ -35,6 +35,8 @@ export function hasType(pattern: RegExp): Test {
   return (one) => one !== undefined && pattern.test(one.type);
 }
 
+export const isMember = hasType(/^(ENUM|SET)/);
+
 /** Returns MySQL's values, so that no prediction rests on what Shoal computed. */
 export function valuesOf({ theirs }: Subexpression): readonly string[] {
   return [...new Set(theirs.rows.flatMap(([value]) => value ?? []))];

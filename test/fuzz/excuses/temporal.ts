@@ -140,6 +140,7 @@ function instantForms(one: Subexpression): readonly string[] {
     const choice = wrapOperands(first, (operand) => choicesOf(first).includes(operand), asInstant);
     return [choice.replace(/\{(\d+)\}/g, (_, at: string) => first.operands[Number(at)]!.sql)];
   }
+  if (shape.startsWith('COUNT(DISTINCT ') && operands.some(isTimestamp)) return [onInstants];
   return isNumber(one) && comparedOf(one).filter(isTimestamp).length > 1 ? [onInstants] : [];
 }
 
