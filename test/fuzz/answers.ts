@@ -187,8 +187,8 @@ function isClose(left: string, right: string): boolean {
 export function isSameValue(left: string | null, right: string | null): boolean {
   if (left === right) return true;
   if (left === null || right === null || left.replace(NUMBER, '') !== right.replace(NUMBER, '')) return false;
-  const others = right.match(NUMBER) ?? [];
-  return left.match(NUMBER)?.every((number, i) => isClose(number, others[i] ?? '')) === true;
+  const [numbers, others] = [left.match(NUMBER) ?? [], right.match(NUMBER) ?? []];
+  return numbers.length === others.length && numbers.every((number, i) => isClose(number, others[i] ?? ''));
 }
 
 /** Decodes a value of a row as UTF-8. */

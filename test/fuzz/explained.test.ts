@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { Shoal } from '../../embedded/index.ts';
 import { hasPredictedInstants } from './alteration-predictions.ts';
-import { type Answer, type Difference, openServer, type Server } from './answers.ts';
+import { type Answer, type Difference, isSameValue, openServer, type Server } from './answers.ts';
 import { PARAMETER_EXCUSES } from './application/parameter-excuses.ts';
 import { PREFIX_EXCUSE } from './application/unusual-text.ts';
 import { evaluateSubexpressions } from './evidence.ts';
@@ -110,6 +110,11 @@ describe('the excuses for known differences from MySQL', () => {
     assert.equal(hasPredictedInstants('', local, { ours: first, theirs: second }), true);
     assert.equal(hasPredictedInstants('', local, { ours: second, theirs: first }), false);
     assert.equal(hasPredictedInstants("'2025-10-26 02:30:00+01:00'", local, { ours: second, theirs: first }), true);
+  });
+
+  it('do not take the beginning of a date for the date', () => {
+    assert.equal(isSameValue('2020', '2020-01-02'), false);
+    assert.equal(isSameValue('0.30000000000000004-1', '0.3-1'), true);
   });
 
   it('are exactly those that differences.md lists', () => {
