@@ -34,10 +34,10 @@ function converts(parts: readonly Subexpression[], { sql }: Case): boolean {
 }
 
 /** The number of fraction digits in a computed string is unknown before it is evaluated. */
-export function readsComputedTime({ shape, operands: [operand] }: Subexpression): boolean {
+export function readsComputedTime({ shape, operands }: Subexpression): boolean {
   return (
-    /^(UNIX_TIMESTAMP|TIMESTAMP|TIME|TIMEDIFF|CONVERT_TZ)\(/.test(shape) &&
-    (is('null')(operand) || (isText(operand) && operand!.operands.length > 0))
+    /^(UNIX_TIMESTAMP|TIMESTAMP|TIME|TIMEDIFF|ADDTIME|SUBTIME|CONVERT_TZ)\(/.test(shape) &&
+    operands.some((operand) => is('null')(operand) || (isText(operand) && operand.operands.length > 0))
   );
 }
 
