@@ -21,7 +21,7 @@ import {
   valuesOf,
   wrapOperands,
 } from './subexpressions.ts';
-import { asDateText, castTypeOf } from './temporal.ts';
+import { castTypeOf } from './temporal.ts';
 
 const isHexLiteral = ({ sql }: Subexpression): boolean => /^(0x|[bX]')/.test(sql);
 const isHugeStringColumn = (one: Subexpression): boolean => one.isColumn && isText(one) && hasValue(/^ *\d{19}/)(one);
@@ -35,13 +35,9 @@ function asComparisons(one: Subexpression): string {
   return `(${not}(${equalities.join(' OR ')}))`;
 }
 
-/** Spells out the comparisons of a string with the dates in a list, because `=` refuses a literal that is no date. */
-function withStringsAsDates(one: Subexpression): readonly string[] {
-  const { operands } = one;
-  if (!isText(operands[0]) || !operands.some(is('date'))) return [];
-  const asDates = (equality: string, at: string): string =>
-    is('date')(operands[Number(at)]) ? `${asDateText('({0})')} = ${asDateText(`({${at}})`)}` : equality;
-  return [asComparisons(one).replace(/\(\{0\}\) = \(\{(\d)\}\)/g, asDates)];
+/** Gives each item a list of its own. Unlike `=`, a list reads a string as a date or time even if that fails. */
+function asSeparateLists(one: Subexpression): string {
+  return asComparisons(one).replace(/= (\(\{\d\}\))/g, 'IN ($1, $1)');
 }
 
 function isCondition(one: Subexpression): boolean {
@@ -180,7 +176,7 @@ export const OPERAND_EXCUSES: readonly Excuse[] = [
     (one) =>
       /^\? (NOT )?IN \(\?/.test(one.shape) &&
       (new Set(one.operands.map(({ type }) => type)).size > 1 || one.operands.every(is('time'))),
-    (one) => [asComparisons(one), ...withStringsAsDates(one)],
+    (one) => [asComparisons(one), asSeparateLists(one)],
   ),
   rewriting(
     'collation-inside-hash',

@@ -31,6 +31,9 @@ const hasDateAndMore = (one: Subexpression): boolean => is('string')(one) && has
 const isJsonDate = (one: Subexpression): boolean => is('json')(one) && hasValue(/^"\d{4}-\d\d-\d\d/)(one);
 const hasBareDate = hasValue(/^\d{4}-\d\d-\d\d$/);
 
+const withoutDate = (text: string): string =>
+  `IF(${text} REGEXP '${DATE_AND_MORE}', DATE_FORMAT(${text}, '%T.%f'), ${text})`;
+
 function withMidnight(text: string, operand: Subexpression): string {
   if (is('date')(operand)) return `CAST(${text} AS DATETIME)`;
   return `CONCAT(${text}, IF(${text} LIKE '____-__-__', ' 00:00:00', ''))`;
@@ -66,7 +69,7 @@ export function mixesTemporal(operands: readonly Subexpression[]): boolean {
   return typed.some(isTemporal) && new Set(typed.map(familyOf)).size > 1;
 }
 
-export const asDateText = (text: string): string =>
+const asDateText = (text: string): string =>
   `IF(${text} IS NULL, NULL, IFNULL(DATE_FORMAT(${text}, '%Y-%m-%d %T.%f'), '0000-00-00 00:00:00.000000'))`;
 
 /** The operands are brought to one of the types among them. */
@@ -84,6 +87,7 @@ function commonTypeForms(one: Subexpression): readonly string[] {
     ...(operands.some(is('date')) && !hasTimeOfDay ? [asDate('DATE', '0000-00-00')] : []),
     ...(operands.some(is('time')) && areAll(TIME) ? [all((text) => `CAST(${text} AS TIME(6))`)] : []),
     ...(operands.some(is('time')) ? [all((text) => `IFNULL(CONCAT(CAST(${text} AS TIME(6))), ${text})`)] : []),
+    ...(operands.some(is('time')) ? [wrapOperands(one, hasDateAndMore, withoutDate)] : []),
     ...(operands.some(isNumber) ? [all((text) => `(${text} + 0)`)] : []),
     all((text) => `CONCAT(${text})`),
     // Unlike CAST, this keeps a date with a zero month or day.
@@ -262,7 +266,7 @@ export const TEMPORAL_EXCUSES: readonly Excuse[] = [
       wrapOperands(
         one,
         (operand) => timeOperandsOf(one).includes(operand) && hasDateAndMore(operand),
-        (text) => `IF(${text} REGEXP '${DATE_AND_MORE}', DATE_FORMAT(${text}, '%T.%f'), ${text})`,
+        withoutDate,
       ),
   ),
   rewriting(
