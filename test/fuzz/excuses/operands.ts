@@ -147,6 +147,12 @@ export const OPERAND_EXCUSES: readonly Excuse[] = [
     },
   },
   rewriting(
+    'result-read-as-other-type',
+    // A branch that is read as a number has its own value, which MySQL loses if it converts the character set.
+    (one) => /^(IF\(|CASE WHEN )/.test(one.shape) && is('string')(one) && choicesOf(one).some(isMember),
+    (one) => wrapOperands(one, isMember, (text) => `(${text} + 0)`),
+  ),
+  rewriting(
     'row-in-with-fractions',
     ({ shape }) => shape === '(?, ?) IN ((?, ?), (?, ?))',
     () => '((({0}), ({1})) = (({2}), ({3})) OR (({0}), ({1})) = (({4}), ({5})))',
