@@ -117,13 +117,13 @@ function withoutCopies({ template, roots, subexpressions, revised, rewrite }: An
   const years = selected
     .filter(({ expression }) => is('year')(expression) && template.includes(' UNION '))
     .map(({ expression }) => [expression, `(${expression.template} + 0)`] as const);
-  // A UNION clamps the result of a function such as ASCII to the digits that MySQL declares for it.
+  // A UNION clamps the result of a function such as ASCII or ROUND to the digits that MySQL declares for it.
   const clamped = selected
-    .filter(({ expression }) => expression.type === 'BIGINT' && expression.operands.length > 0)
+    .filter(({ expression }) => hasType(/^(BIGINT|DECIMAL)/)(expression) && expression.operands.length > 0)
     .filter((root) =>
       selected.some((other) => other.columnsAfter === root.columnsAfter && other.expression.type === 'DECIMAL'),
     )
-    .map(({ expression }) => [expression, `CAST(${expression.template} AS SIGNED)`] as const);
+    .map(({ expression }) => [expression, `((${expression.template}) + CAST(0 AS DECIMAL(34)))`] as const);
   return [
     withBaseTables(rewrite()),
     ...(clamped.length > 0 ? [rewrite(new Map(clamped))] : []),
