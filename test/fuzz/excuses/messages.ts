@@ -85,7 +85,8 @@ function convertsTo(target: string, one: Subexpression): boolean {
   if (operands.some(reaches(2 ** 63)) && target === 'number') return true;
   if (target !== 'number')
     return isTemporal(one) || TEMPORAL_FUNCTIONS.test(shape) || (COMPARING.test(shape) && operands.some(isTemporal));
-  if (COMPARING.test(shape)) return !operands.every(isText);
+  // An operand that fails on both servers has no known type.
+  if (COMPARING.test(shape)) return operands.some((operand) => !isText(operand) || operand.type === 'UNKNOWN');
   return isNumber(one)
     ? !STRING_FUNCTIONS.test(shape)
     : /^(IF\(|CASE WHEN|SEC_TO_TIME\(|(MAKE|ADD|SUB)DATE\(|MAKETIME\(|TIMESTAMPADD\(|FORMAT\(|SUBSTRING|LEFT\(|RIGHT\(|[LR]PAD\(|REPEAT\(|INSERT\()|INTERVAL \? /.test(
