@@ -295,8 +295,10 @@ export const MESSAGE_RULES: readonly MessageRule[] = [
       // Shoal does not convert the operands after the one that decides a comparison.
       const skipped = subexpressions.flatMap((one) => comparedOf(one).slice(2));
       const values = (side === 'ours' ? subexpressions : skipped).filter(is('binary')).flatMap(valuesOf);
-      // The message shows at most 32 bytes.
-      return areInvalid && values.some((value) => value.slice(0, 32) === bytes.toString('latin1'));
+      // Shoal shows the first 32 bytes, and MySQL a few from the invalid one on.
+      const shown = bytes.toString('latin1');
+      const isShown = (value: string): boolean => (side === 'ours' ? value.slice(0, 32) === shown : value.includes(shown));
+      return areInvalid && values.some(isShown);
     },
   },
   {
