@@ -101,7 +101,7 @@ function convertedValue(column: string, from: string, to: string, charset: strin
   if (isMember && isToNumber) return `${column} + 0`;
   if (from.startsWith('YEAR') && /^(TIME|DATE)/.test(to)) return `${column} + 0`;
   if (from.startsWith('DATETIME') && /^\w*INT/.test(to))
-    return `CAST(LEAST(${column}, TIMESTAMP'9999-12-31 23:59:59') AS SIGNED)`;
+    return `IF(${column} > '9999-12-31 23:59:59', 99991231235959, CAST(${column} AS SIGNED))`;
   if (from.startsWith('TIME') && /^\w*INT/.test(to)) return `CAST(${column} AS SIGNED)`;
   // MySQL stores the zero date for a JSON column that holds no date, but NULL for the result of a function.
   if (from === 'JSON' && /^(DATE|TIMESTAMP)/.test(to)) return column;
