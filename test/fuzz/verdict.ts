@@ -111,7 +111,9 @@ export class Inquiry {
 
 /** Returns the write in a form in which errors about values are warnings. */
 function lenientForm(sql: string, { sqlMode }: Conditions): string {
-  if (!sql.startsWith('REPLACE ')) return sql.replace(/^\w+( IGNORE)?/, (verb) => `${verb.split(' ')[0]} IGNORE`);
+  // IGNORE changes how an upsert counts its duplicates.
+  if (!/^REPLACE |^INSERT INTO .* ON DUPLICATE /s.test(sql))
+    return sql.replace(/^\w+( IGNORE)?/, (verb) => `${verb.split(' ')[0]} IGNORE`);
   return withHint(sql, `SET_VAR(sql_mode = '${sqlMode.filter((mode) => !mode.startsWith('STRICT_')).join(',')}')`);
 }
 

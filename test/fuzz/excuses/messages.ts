@@ -257,6 +257,12 @@ export const MESSAGE_RULES: readonly MessageRule[] = [
         value.startsWith(`${conversion?.value}\0`) ||
         (value.startsWith(`${conversion?.value}e`) && Math.abs(Number(value)) >= 1e81);
       if (conversion !== undefined && found.subexpressions.some((one) => valuesOf(one).some(isCut))) return true;
+      // Every utf16 string begins with such a byte.
+      const isCutToNothing = conversion?.value === '' && /COLLATE[ =]utf16_/.test(found.tables);
+      const extremes = found.subexpressions.filter((one) => isText(one) && /^M(IN|AX)\(/.test(one.shape));
+      const values = extremes.flatMap(({ operands }) => operands.flatMap(valuesOf));
+      if (isCutToNothing && values.some((value) => isTrueConversion(message.replace(/''$/, `'${value}'`), found)))
+        return true;
       // Shoal has to report a conversion that it cannot avoid.
       const isAvoidable = (one: Subexpression): boolean =>
         one.operands.length > 1 || one.operands.some((operand) => !isText(operand) || operand.operands.length > 0);
