@@ -19,7 +19,7 @@ import {
 } from './evidence.ts';
 import type { AnalyzedStatement, Circumstances, Forms } from './excuses/excuse.ts';
 import { hex, is } from './excuses/subexpressions.ts';
-import { numberOf } from './excuses/wording.ts';
+import { numberOf, raises, withoutLevel } from './excuses/wording.ts';
 import { EXCUSES, explanation } from './explained.ts';
 
 export interface ExplicitStatement {
@@ -52,6 +52,11 @@ function textOf(composite: Composite, forms: Forms, template = composite.templat
 function mismatches({ ours, theirs }: Subexpression): readonly Difference[] {
   if (ours.error !== undefined && numberOf(ours.error) === numberOf(theirs.error ?? '')) return [];
   return differences(ours, theirs, true).filter(({ aspect }) => aspect !== 'warnings');
+}
+
+/** Returns true if the answer to a form has a warning that neither server has for the subexpression itself. */
+function addsWarnings({ ours, theirs }: Subexpression, answer: Answer): boolean {
+  return answer.warnings.map(withoutLevel).some((message) => !raises(ours, message) && !raises(theirs, message));
 }
 
 /** Returns a template that turns MySQL's notation of each value into Shoal's. */
@@ -126,14 +131,12 @@ export class FormSearch {
     const current = this.#revised(one, await this.#probe(one, new Map()));
     this.#remember(one, current);
     if (this.#agrees(current, true)) return this.#substitute(one);
-    const needsType = this.#agrees(current, false);
-    for await (const { kind, forms, revision } of this.#singlesAndPairs(one)) {
-      if (!this.#agrees(revision, needsType)) continue;
-      for (const [part, template] of forms) this.#forms.set(part, template);
-      this.#firstKind ??= kind;
-      this.#remember(one, await this.#withSingleRows(revision, textOf(one, this.#forms, this.#forms.get(one))));
-      return this.#substitute(one);
-    }
+    const found = await this.#search(one, this.#agrees(current, false));
+    if (found === undefined) return;
+    for (const [part, template] of found.forms) this.#forms.set(part, template);
+    this.#firstKind ??= found.kind;
+    this.#remember(one, await this.#withSingleRows(found.revision, textOf(one, this.#forms, this.#forms.get(one))));
+    this.#substitute(one);
   }
 
   /** If an explicit form fails too, its first error may hide the one that Shoal meets in another row. */
@@ -195,31 +198,37 @@ export class FormSearch {
   }
 
   /**
+   * Returns forms on which MySQL agrees. A form without warnings of its own is best, because those would fail a write.
    * Two known differences may meet in one subexpression, so a form may have to be applied on top of another. The second
    * is chosen for the type and values that the first has produced.
    */
-  async *#singlesAndPairs(one: Subexpression): AsyncGenerator<ProbedCandidate> {
+  async #search(one: Subexpression, needsType: boolean): Promise<ProbedCandidate | undefined> {
     const parts = withDescendants(one);
     const probed = async ({ kind, forms }: Candidate): Promise<ProbedCandidate> => ({
       kind,
       forms,
       revision: this.#revised(one, await this.#probe(one, forms)),
     });
+    const agrees = ({ revision }: ProbedCandidate): boolean => this.#agrees(revision, needsType);
     const singles: ProbedCandidate[] = [];
     for (const candidate of this.#candidates(parts)) {
       const single = await probed(candidate);
+      if (!addsWarnings(one, single.revision.theirs) && agrees(single)) return single;
       singles.push(single);
-      yield single;
     }
+    const noisy = singles.find(agrees);
+    if (noisy !== undefined) return noisy;
     let pairs = 0;
     for (const first of singles) {
       const latest = (part: Subexpression): Subexpression => (part === one ? first.revision : this.#latest(part));
       for (const { kind, forms } of this.#candidates(parts, first.forms, latest)) {
         if (kind === first.kind) continue;
-        if (pairs++ === MAX_PAIRS) return;
-        yield await probed({ kind: first.kind, forms: new Map([...first.forms, ...forms]) });
+        if (pairs++ === MAX_PAIRS) return undefined;
+        const pair = await probed({ kind: first.kind, forms: new Map([...first.forms, ...forms]) });
+        if (agrees(pair)) return pair;
       }
     }
+    return undefined;
   }
 
   /** Each excuse offers its forms one by one, and then for all parts at once. They build on the forms in `base`. */
