@@ -38,6 +38,7 @@ import {
 } from './json-arguments.ts';
 import { jsonValue } from './json-value.ts';
 import { likeMatcher } from './like.ts';
+import { isTextual } from './type-groups.ts';
 
 const BIGINT_RESULT = (): ResolvedResultType => ({ type: widestIntegerType() });
 const TYPE_NAME_LENGTH = 17;
@@ -252,7 +253,8 @@ const jsonSearch = jsonFunction({
 function searchCollation(converted: Expression): Collation {
   // A pattern in another character set has been cast to that of JSON.
   const isCast = converted.kind === 'call' && converted.name === 'cast' && converted.coercibility === undefined;
-  const pattern = isCast && converted.args[0]?.type.class === 'string' ? converted.args[0] : converted;
+  const source = isCast ? converted.args[0] : undefined;
+  const pattern = source !== undefined && isTextual(source.type.class) ? source : converted;
   return coercibilityOf(pattern) < 4 ? pattern.type.collation : binaryCollation;
 }
 
