@@ -97,6 +97,8 @@ function convertedValue(column: string, from: string, to: string, charset: strin
   if ((isReal || from === 'YEAR') && /CHAR|TEXT|BINARY|BLOB/.test(to)) return `CONCAT(${column})`;
   if (from.startsWith('BIT') && /TEXT|BLOB/.test(to)) return column;
   const [isFromTime, isToTime] = [from, to].map((type) => /^TIME(\(|$)/.test(type));
+  // MySQL counts the day of a date without a month as 24 hours.
+  if (from.startsWith('DATETIME') && isToTime) return `CAST(${column} AS TIME(6))`;
   if (isFromTime !== isToTime && [from, to].every((type) => /^(DATE|TIME)/.test(type))) return column;
   if (isMember && isToNumber) return `${column} + 0`;
   if (from.startsWith('YEAR') && /^(TIME|DATE)/.test(to)) return `${column} + 0`;
