@@ -368,6 +368,12 @@ const RESULTS: readonly Example[] = [
   })),
   {
     kind: 'utf16-bytes',
+    sql: "SELECT {CAST({t1.c1} AS SIGNED)} FROM r1 t1",
+    table: ["c1 VARCHAR(5)", "X'2D33'"],
+    collation: UTF16,
+  },
+  {
+    kind: 'utf16-bytes',
     sql: 'SELECT {{JSON_ARRAY({1})} < {t1.c1}} FROM r1 t1',
     table: ["c1 SET('x','y')", "'x'"],
     collation: UTF16,
