@@ -43,7 +43,7 @@ import {
 import { argumentsOf } from '../plan/expressions.ts';
 import type { BindContext } from './bind-context.ts';
 import { requireCharset } from './column-type.ts';
-import type { LiteralMode } from './literal-mode.ts';
+import { type LiteralMode, takesFractionDigits } from './literal-mode.ts';
 
 const MAX_SIGNED = 9223372036854775807n;
 
@@ -150,7 +150,8 @@ export function callWithLiterals(context: BindContext, name: string, args: reado
       args.map((arg) => (literalOf(arg) === undefined ? arg : constantOf(literalOf(arg)!))),
     );
   // A string is compared with a TIME column as a time only if it is one.
-  if (args.some(({ kind, type }) => kind === 'column' && type.class === 'time'))
+  const meetsTime = args.some(({ kind, type }) => kind === 'column' && type.class === 'time');
+  if (meetsTime || (takesFractionDigits(name) && args.some(({ type }) => type.class === 'datetime')))
     return callWithConstants((node) => bindLiteral(node, context, 'constant'));
   const call = context.call(name, args);
   for (const operand of call.kind === 'call' ? call.args : []) {

@@ -7,6 +7,7 @@
  */
 
 import type * as ast from '../../../parser/index.ts';
+import { nodesOfKind } from '../../../parser/index.ts';
 
 /** With 'typed if varied', a parameter has the exact type of its literal, because that shows in the result's metadata. */
 export type LiteralMode = 'parameter' | 'if varied' | 'typed if varied' | 'constant';
@@ -42,11 +43,23 @@ const VARIABLE_SYNTAX: ReadonlySet<ast.Expression['kind']> = new Set([
   'trim',
 ]);
 
+/** Beside a date, these functions return as many fraction digits as a constant string has. */
+export function takesFractionDigits(name: string): boolean {
+  return name === 'greatest' || name === 'least';
+}
+
+function isComputedFromStrings(node: ast.Expression | undefined): boolean {
+  if (node === undefined || node.kind === 'string') return false;
+  return nodesOfKind(node, 'string').length > 0 && nodesOfKind(node, 'column').length === 0;
+}
+
 /** Returns the mode for an argument of `node`, which is bound in the mode `outer`. */
 export function argumentMode(outer: LiteralMode, node: ast.Expression, position: number): LiteralMode {
   const mayVary =
     node.kind === 'call' ? position < (VARIABLE_ARGUMENTS.get(node.name) ?? 0) : VARIABLE_SYNTAX.has(node.kind);
   if (!mayVary) return 'constant';
+  if (node.kind === 'call' && takesFractionDigits(node.name) && isComputedFromStrings(node.args[position]))
+    return 'constant';
   return outer === 'parameter' ? 'if varied' : outer;
 }
 

@@ -12,7 +12,7 @@ import { print } from '../piece.ts';
 import { Queries } from '../queries.ts';
 import { randomTable, type Table } from '../tables.ts';
 import { DIFF_VOCABULARY } from '../templates.ts';
-import { ormShape, type Shape, variantsOf } from './literals.ts';
+import { ormShape, type Shape, variantsOf, withAliases } from './literals.ts';
 
 const SHAPES_PER_ROUND = 60;
 /** These fill the tables. */
@@ -97,7 +97,8 @@ export class CacheComparison {
       if (choices.once(4)) return ormShape(choices.of(tables), choices);
       const change = choices.once(4) ? changes.next() : undefined;
       const { sql, isOrdered } = change === undefined ? queries.next() : { ...change, isOrdered: true };
-      return { draw: variantsOf(print(sql), choices), isOrdered, changed: change?.table.name, mayRepeatWarnings: true };
+      const text = print(change === undefined && !choices.once(4) ? withAliases(sql) : sql);
+      return { draw: variantsOf(text, choices), isOrdered, changed: change?.table.name, mayRepeatWarnings: true };
     };
     for (let i = 0; i < SHAPES_PER_ROUND && !isOver(); i++) {
       const shape = nextShape();

@@ -2,6 +2,7 @@
 
 import type { Choices } from '../choices.ts';
 import { CONSTANTS } from '../expressions.ts';
+import { type Piece, piece } from '../piece.ts';
 import { type Table, valueFor } from '../tables.ts';
 
 /** Quoted names and comments are matched too, so that the digits and quotes in them are skipped. */
@@ -25,6 +26,15 @@ function otherString(choices: Choices, like: string): string {
   if (strings.length > 1 && !choices.once(4)) return choices.of(strings);
   if (choices.once(30)) return `'${'x'.repeat(1_100)}'`;
   return /\d/.test(like) ? like.replace(/\d(?=\D*$)/, String(choices.below(10))) : `'${'ab'.repeat(choices.below(4))}'`;
+}
+
+/** Names the columns of a query. Without a name, an expression's text is its name, which makes its literals constants. */
+export function withAliases(query: Piece): Piece {
+  const named = (part: string | Piece, i: number): Piece => piece('other', part, ` AS v${i}`);
+  const parts = query.parts.map((part) =>
+    typeof part !== 'string' && part.kind === 'list' ? { ...part, parts: part.parts.map(named) } : part,
+  );
+  return { ...query, parts };
 }
 
 /** Returns a function that redraws the same few literals of `sql` each time, as an application does. */

@@ -101,6 +101,16 @@ test('a literal that is no time is compared with a TIME column as a string, with
   }
 });
 
+test('GREATEST of a date and a literal keeps its fraction digits when the literal varies', async () => {
+  const greatest = async (operand: string) =>
+    (await sql.query(`SELECT GREATEST(TIMESTAMP'2020-01-01 00:00:00', ${operand}) AS latest`)).rows[0]?.[0];
+  for (const day of [1, 2, 3]) {
+    assert.equal(await greatest(`'2026-01-0${day}'`), `2026-01-0${day} 00:00:00`);
+    assert.equal(await greatest(`'2026-01-0${day}' + INTERVAL 1 DAY`), `2026-01-0${day + 1} 00:00:00`);
+  }
+  assert.equal(await greatest("'2026-01-01 10:00:00.5'"), '2026-01-01 10:00:00.5');
+});
+
 test('a literal that is no date is an error, even if no row is compared with it', async () => {
   const query = (day: string) => sql.query(`SELECT id FROM t WHERE id = 1000 AND day > '${day}'`);
   for (const day of ['2026-01-01', '2026-01-02', '2026-01-03']) await query(day);
