@@ -78,7 +78,7 @@ export function hasDateTimeForm(text: string): boolean {
 
 /** A long string in which a letter follows the first digits, such as a hash, is not a time. */
 function isHashLike(text: string): boolean {
-  return text.length >= 12 && /^\d{1,6}[a-su-z]/i.test(text);
+  return /^\d{1,6}[a-su-z]/i.test(text) && Buffer.byteLength(text) >= 12;
 }
 
 /** A field above this value makes the string invalid. */
