@@ -27,6 +27,21 @@ export interface ExplicitStatement {
   readonly sql: string;
 }
 
+/** Runs a form on MySQL, unless it has run before, and tells whether the search is over. */
+type Predict = (explicit: ExplicitStatement) => Promise<{ readonly isOver: boolean; readonly answer?: Answer }>;
+
+interface Rewriting {
+  readonly forms: Forms;
+  readonly template: string;
+}
+
+/** An explicit form of the statement on which further ones build. */
+interface StatementBase extends Rewriting {
+  readonly kind?: string;
+  /** MySQL's error for it. */
+  readonly error: string | undefined;
+}
+
 interface Candidate {
   readonly kind: string;
   readonly forms: Forms;
@@ -109,8 +124,8 @@ export class FormSearch {
     return textOf(this.#analysis, new Map([...this.#forms, ...more]), template);
   }
 
-  /** Yields forms for differences that only arise in the context of the statement. `error` is MySQL's so far. */
-  async *furtherStatements(error: string | undefined): AsyncGenerator<ExplicitStatement> {
+  /** Tries forms for differences that only arise in the context of the statement. `error` is MySQL's so far. */
+  async tryFurtherStatements(error: string | undefined, predict: Predict): Promise<void> {
     const inStatement = this.#analysis.operands.flatMap(withDescendants);
     for (const { kind, forms } of this.#candidates([...new Set(inStatement)])) {
       let agrees = true;
@@ -119,12 +134,35 @@ export class FormSearch {
         if (this.#agrees(revision, false)) this.subexpressions.push(revision);
         else agrees = false;
       }
-      if (agrees) yield { kind, sql: this.rewrite(forms) };
+      if (agrees && (await predict({ kind, sql: this.rewrite(forms) })).isOver) return;
     }
-    const rewrite = this.rewrite.bind(this);
+    // A form that removes MySQL's error may reveal another difference, for which the next form builds on it.
+    const bases: StatementBase[] = [{ forms: new Map(), template: this.#analysis.template, error }];
+    for (const base of bases) {
+      for (const { kind, sql, forms, template } of this.#statementsOn(base)) {
+        const { isOver, answer } = await predict({ kind: base.kind ?? kind, sql });
+        if (isOver) return;
+        const isProgress = base.error !== undefined && answer !== undefined && answer.error !== base.error;
+        if (isProgress && forms !== undefined && template !== undefined)
+          bases.push({ kind: base.kind ?? kind, forms, template, error: answer.error });
+      }
+    }
+  }
+
+  /** A statement has its forms and template unless its excuse has edited the text. */
+  *#statementsOn(base: StatementBase): Generator<ExplicitStatement & Partial<Rewriting>> {
+    const rewritings = new Map<string, Rewriting>();
+    const rewrite = (more: Forms = new Map(), template = base.template): string => {
+      const forms = new Map([...base.forms, ...more]);
+      const sql = this.rewrite(forms, template);
+      rewritings.set(sql, { forms, template });
+      return sql;
+    };
+    const { template, error } = base;
     const revised = this.#latest.bind(this);
-    const statement: AnalyzedStatement = { ...this.#analysis, ...this.#circumstances, error, revised, rewrite };
-    for (const { kind, statements } of EXCUSES) for (const sql of statements?.(statement) ?? []) yield { kind, sql };
+    const statement: AnalyzedStatement = { ...this.#analysis, ...this.#circumstances, template, error, revised, rewrite };
+    for (const { kind, statements } of EXCUSES)
+      for (const sql of statements?.(statement) ?? []) yield { kind, sql, ...rewritings.get(sql) };
   }
 
   async #reconcile(one: Subexpression): Promise<void> {

@@ -33,7 +33,7 @@ export interface Verdict {
 }
 
 /** The most explicit forms of one statement that are run. */
-const MAX_PREDICTIONS = 40;
+const MAX_PREDICTIONS = 80;
 
 /** Runs a statement. A change is left uncommitted, and its answer has the rows of its table. */
 export async function perform(server: Server, sql: string, changed: string | undefined): Promise<Answer> {
@@ -158,11 +158,12 @@ export async function judge(setting: Setting, statement: Statement, answers: Ans
     inquiry.add({ lenient: { ours, theirs } });
   }
   if (inquiry.isExcused) return inquiry;
-  for await (const explicit of search.furtherStatements(error)) {
+  await search.tryFurtherStatements(error, async (explicit) => {
     inquiry.add({ subexpressions: search.subexpressions });
-    if (!inquiry.isExcused && !tried.has(explicit.sql)) await predict(explicit);
-    if (inquiry.isExcused || tried.size > MAX_PREDICTIONS) break;
-  }
+    if (inquiry.isExcused || tried.has(explicit.sql)) return { isOver: inquiry.isExcused };
+    const answer = await predict(explicit);
+    return { isOver: inquiry.isExcused || tried.size > MAX_PREDICTIONS, answer };
+  });
   return inquiry;
 }
 
