@@ -503,6 +503,12 @@ const RESULTS: readonly Example[] = [
     sql: "SELECT {SEC_TO_TIME({RPAD({'a'}, 4, 'xy')})} FROM r1 t1",
     table: ['c1 INT', '1'],
   },
+  {
+    kind: 'unconvertible-constant',
+    sql: "SELECT {{LPAD({t1.c1}, 4, {'表'})} COLLATE utf8mb4_bin} FROM r1 t1",
+    table: ["c1 VARCHAR(5)", "'a'"],
+    collation: LATIN1,
+  },
   { kind: 'unconvertible-constant', sql: "SELECT {GREATEST({COALESCE({'é'}, {'z'})}, {CONVERT({'a'} USING ascii)})}" },
   { kind: 'first-of-two-errors', sql: "SELECT {JSON_MERGE_PATCH({DATE'2020-01-02'}, {CAST({'x'} AS JSON)})}" },
   { kind: 'year-column-conversion', sql: 'SELECT {SUBDATE({t1.c1}, 3)} FROM r1 t1', table: ['c1 YEAR', '1970'] },

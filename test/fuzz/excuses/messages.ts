@@ -314,7 +314,10 @@ export const MESSAGE_RULES: readonly MessageRule[] = [
       [1292, 1441, 3020, 3156].includes(numberOf(message)) &&
       // A NULL operand decides the result, so the others need not be converted.
       subexpressions.some(
-        (one) => one.operands.length > 1 && raises(one.theirs, message) && one.operands.some(hasNull),
+        ({ operands, theirs, singleRows = [] }) =>
+          operands.length > 1 &&
+          ((raises(theirs, message) && operands.some(hasNull)) ||
+            singleRows.some((row) => row.source.endsWith(' ON FALSE') && raises(row.theirs, message))),
       ),
   },
   {
@@ -374,6 +377,16 @@ export const MESSAGE_RULES: readonly MessageRule[] = [
   {
     kind: 'unconvertible-constant',
     covers: (_message, _side, { ours, theirs, subexpressions }) => isUnconvertible(ours, theirs, subexpressions),
+  },
+  {
+    kind: 'unconvertible-constant',
+    // MySQL converts the constant before it checks a COLLATE clause around it.
+    covers: (_message, _side, { ours, theirs, subexpressions }) => {
+      const [, collation, charset] = /^1253 COLLATION '(\w+)' is not valid for CHARACTER SET '(\w+)'$/.exec(ours) ?? [];
+      const isRefused = ({ shape, operands: [operand] }: Subexpression): boolean =>
+        shape === `? COLLATE ${collation}` && operand?.theirs.error === theirs;
+      return new RegExp(`^3854 .* to ${charset}$`).test(theirs) && subexpressions.some(isRefused);
+    },
   },
   {
     kind: 'overflow-of-sum',
