@@ -251,6 +251,15 @@ export const CONVERSION_EXCUSES: readonly Excuse[] = [
     (one) => wrapOperands(one, hasNull, (text) => `IFNULL(${text}, 1)`),
   ),
   rewriting(
+    'unused-operand',
+    (one) =>
+      one.theirs.warnings.length > 0 &&
+      valuesOf(one).length === 0 &&
+      one.operands.length > 1 &&
+      one.operands.some((operand) => operand.isConstant && hasNull(operand)),
+    () => 'NULL',
+  ),
+  rewriting(
     'result-read-as-other-type',
     ({ shape, operands: [needle, list] }) =>
       shape.startsWith('FIND_IN_SET(') && needle?.isConstant === false && list?.type.startsWith('SET(') === true,
