@@ -10,7 +10,7 @@ import { CONVERSION_EXCUSES } from './excuses/conversions.ts';
 import type { Case, Excuse } from './excuses/excuse.ts';
 import { isRefusalAsWarning, MESSAGE_RULES, type MessageRule, type Side } from './excuses/messages.ts';
 import { OPERAND_EXCUSES } from './excuses/operands.ts';
-import { DATA_ERRORS, PLAN_EXCUSES } from './excuses/plans.ts';
+import { DATA_ERRORS, PLAN_EXCUSES, withoutFirstError } from './excuses/plans.ts';
 import { TEMPORAL_EXCUSES } from './excuses/temporal.ts';
 import { TYPE_EXCUSES } from './excuses/types.ts';
 import { VALUE_EXCUSES } from './excuses/values.ts';
@@ -37,6 +37,8 @@ export const EXCUSES: readonly Excuse[] = [
   ...CONVERSION_EXCUSES,
   ...PLAN_EXCUSES,
   ...ALTERATION_EXCUSES,
+  // Each form runs only once, so the excuses that predict more with the same form come first.
+  { kind: FIRST_OF_TWO_ERRORS, statements: withoutFirstError, predictsOnly: 'error' },
 ];
 
 /** Returns the kind of a known difference. `tables` holds the definitions of the tables that the statement names. */
@@ -118,7 +120,8 @@ function withoutWarningCount(outcome = ''): string {
 
 function isPredicted(found: Case, { kind, answer }: Prediction): boolean {
   const { aspect, ours, rows, answers } = found;
-  if (aspect !== 'warnings' && EXCUSES.some((one) => one.kind === kind && one.predictsOnlyWarnings)) return false;
+  const only = EXCUSES.find((one) => one.kind === kind && one.predictsOnly !== undefined)?.predictsOnly;
+  if (only !== undefined && (aspect !== only || ours === 'no error')) return false;
   if (aspect === 'error') {
     if (ours !== 'no error') return answer.error !== undefined && matches(found, { ...answer, error: ours }, answer);
     return answers !== undefined && answer.error === undefined && matches(found, answers.ours, answer);

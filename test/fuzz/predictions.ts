@@ -140,11 +140,11 @@ export class FormSearch {
     const bases: StatementBase[] = [{ forms: new Map(), template: this.#analysis.template, error }];
     for (const base of bases) {
       for (const { kind, sql, forms, template } of this.#statementsOn(base)) {
-        const { isOver, answer } = await predict({ kind: base.kind ?? kind, sql });
+        const { isOver, answer } = await predict({ kind, sql });
         if (isOver) return;
         const isProgress = base.error !== undefined && answer !== undefined && answer.error !== base.error;
         if (isProgress && forms !== undefined && template !== undefined)
-          bases.push({ kind: base.kind ?? kind, forms, template, error: answer.error });
+          bases.push({ kind, forms, template, error: answer.error });
       }
     }
   }
@@ -161,8 +161,11 @@ export class FormSearch {
     const { template, error } = base;
     const revised = this.#latest.bind(this);
     const statement: AnalyzedStatement = { ...this.#analysis, ...this.#circumstances, template, error, revised, rewrite };
-    for (const { kind, statements } of EXCUSES)
+    for (const { kind: own, statements, predictsOnly } of EXCUSES) {
+      // A combination predicts no more than each of its forms does.
+      const kind = predictsOnly === undefined ? (base.kind ?? own) : own;
       for (const sql of statements?.(statement) ?? []) yield { kind, sql, ...rewritings.get(sql) };
+    }
   }
 
   async #reconcile(one: Subexpression): Promise<void> {

@@ -510,6 +510,11 @@ const RESULTS: readonly Example[] = [
     collation: LATIN1,
   },
   { kind: 'unconvertible-constant', sql: "SELECT {GREATEST({COALESCE({'é'}, {'z'})}, {CONVERT({'a'} USING ascii)})}" },
+  {
+    kind: 'first-of-two-errors',
+    sql: "SELECT {t1.id} FROM r1 t1 WHERE {{t1.c2} = ANY (SELECT {t2.c3} FROM r1 t2 WHERE {{t2.c1} = {'😀'}})}",
+    table: ["c1 CHAR(1) CHARSET latin1, c2 CHAR(1) COLLATE utf8mb4_general_ci, c3 CHAR(1) COLLATE utf8mb4_unicode_ci", "'a', 'a', 'a'"],
+  },
   { kind: 'first-of-two-errors', sql: "SELECT {JSON_MERGE_PATCH({DATE'2020-01-02'}, {CAST({'x'} AS JSON)})}" },
   { kind: 'year-column-conversion', sql: 'SELECT {SUBDATE({t1.c1}, 3)} FROM r1 t1', table: ['c1 YEAR', '1970'] },
   { kind: 'rounded-quotient', sql: 'SELECT {SEC_TO_TIME({{2} / {3}})}' },

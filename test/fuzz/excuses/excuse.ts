@@ -39,6 +39,6 @@ export interface Excuse {
   readonly forms?: (one: Subexpression, circumstances: Circumstances) => readonly string[];
   /** Returns explicit forms of the whole statement. */
   readonly statements?: (statement: AnalyzedStatement) => readonly string[];
-  /** Set if the explicit forms return other rows, and predict only the warnings. */
-  readonly predictsOnlyWarnings?: true;
+  /** Set if the explicit forms return other rows, and predict only Shoal's warnings, or only which error it raises. */
+  readonly predictsOnly?: 'warnings' | 'error';
 }

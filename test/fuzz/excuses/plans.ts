@@ -72,6 +72,14 @@ export function withoutFailingParts(statement: AnalyzedStatement): readonly stri
   return [first, all].map((parts) => rewrite(new Map(parts.map((one) => [one, withoutFailingRows(one)]))));
 }
 
+/** Returns the statement with NULL for the innermost parts that raise MySQL's error on both servers, whatever it is. */
+export function withoutFirstError({ error, subexpressions, rewrite }: AnalyzedStatement): readonly string[] {
+  const fails = ({ ours, theirs }: Answers): boolean =>
+    error !== undefined && theirs.error === error && numberOf(ours.error ?? '') === numberOf(error);
+  const innermost = subexpressions.filter((one) => fails(one) && !one.operands.some(fails));
+  return innermost.length === 0 ? [] : [rewrite(new Map(innermost.map((one) => [one, 'NULL'])))];
+}
+
 /** Returns a form that is NULL for the rows for which the subexpression fails, or for all rows if those are unknown. */
 function withoutFailingRows({ shape, template, singleRows = [] }: Subexpression): string {
   const failing = singleRows.filter(({ theirs }) => theirs.error !== undefined);
@@ -225,7 +233,7 @@ export const PLAN_EXCUSES: readonly Excuse[] = [
   },
   {
     kind: 'filtered-group-warning',
-    predictsOnlyWarnings: true,
+    predictsOnly: 'warnings',
     statements: ({ template, roots, rewrite }) => {
       const isConcatenated = roots.some(({ expression }) =>
         withDescendants(expression).some((one) => one.shape.startsWith('GROUP_CONCAT(') && hasType(/CHAR|BINARY/)(one)),
