@@ -81,6 +81,12 @@ const RESULTS: readonly Example[] = [
   { kind: 'nullif-result', sql: "SELECT {NULLIF({DATE'2020-01-02'}, {NULL})}" },
   {
     kind: 'result-read-as-other-type',
+    sql: "SELECT {DAYOFWEEK({LAST_DAY({t1.c1})})} FROM r1 t1",
+    table: ["c1 DATE", "'2000-10-00'"],
+    conditions: LENIENT,
+  },
+  {
+    kind: 'result-read-as-other-type',
     sql: "SELECT {t1.id} FROM r1 t1 WHERE {{IF({TRUE}, {t1.c1}, {t1.c2})} = {1}}",
     table: ["c1 SET('x','y'), c2 JSON", "'x', '5'"],
     collation: LATIN1,

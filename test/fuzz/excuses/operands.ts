@@ -12,6 +12,7 @@ import {
   hasType,
   hasValue,
   hasZeroDate,
+  hasZeroPart,
   is,
   isMember,
   isNumber,
@@ -83,6 +84,8 @@ function dependsOnReader(one: Subexpression): boolean {
     /^(DAYNAME|(ADD|SUB)(TIME|DATE)|DATE_ADD|DATE_SUB|TIMESTAMPADD|CONVERT_TZ)\(|^\(SELECT |^\? [+-] INTERVAL /.test(
       one.shape,
     ) ||
+    // In MySQL, the reader decides whether the operand may have a zero month or day.
+    (isTemporal(one) && one.operands.some(hasZeroPart)) ||
     choicesOf(one).some((choice) => !isText(choice) || isMember(choice) || dependsOnReader(choice)) ||
     (/^M(IN|AX)\(/.test(one.shape) && one.operands.some(isMember))
   );

@@ -10,6 +10,7 @@ import {
   hasType,
   hasValue,
   hasZeroDate,
+  hasZeroPart,
   is,
   isNumber,
   isTemporal,
@@ -144,7 +145,6 @@ function withoutCopies({ template, roots, subexpressions, revised, rewrite }: An
   ];
 }
 
-const hasZeroPart = hasValue(/^\d{4}-(00|\d\d-00)/);
 const NEEDS_DAY_NUMBER =
   /^(ADD|SUB)(TIME|DATE)\(|^(TIME|DATE)\w*(ADD|SUB|DIFF)\(|^TIMESTAMP\(\?, | INTERVAL |WEEK|^(DAYNAME|DAYOFYEAR|TO_\w+S|CONVERT_TZ)\(|%W/;
 

@@ -50,6 +50,7 @@ export function hasValue(pattern: RegExp): Test {
 }
 
 export const hasZeroDate = hasValue(/^0000-00-00/);
+export const hasZeroPart = hasValue(/^\d{4}-(00|\d\d-00)/);
 
 export function hasNull({ theirs }: Subexpression): boolean {
   return theirs.rows.some(([value]) => value === null);
