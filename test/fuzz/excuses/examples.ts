@@ -77,6 +77,11 @@ const RESULTS: readonly Example[] = [
     sql: 'SELECT {CAST({t1.c1} AS SIGNED)} FROM r1 t1',
     table: ['c1 DATETIME(3)', "'9999-12-31 23:59:59.999'"],
   },
+  {
+    kind: 'zero-byte-in-json',
+    sql: "SELECT {CAST({t1.c1} AS JSON)} FROM r1 t1",
+    table: ["c1 CHAR(5)", "X'310032'"],
+  },
   { kind: 'nullif-result', sql: "SELECT {YEARWEEK({NULLIF({'2020-02-29'}, {NULL})})}" },
   { kind: 'nullif-result', sql: "SELECT {NULLIF({DATE'2020-01-02'}, {NULL})}" },
   {

@@ -24,6 +24,7 @@ import {
 } from './subexpressions.ts';
 import { castTypeOf } from './temporal.ts';
 
+const hasZeroByte = hasValue(/\0/);
 const isHexLiteral = ({ sql }: Subexpression): boolean => /^(0x|[bX]')/.test(sql);
 const isHugeStringColumn = (one: Subexpression): boolean => one.isColumn && isText(one) && hasValue(/^ *\d{19}/)(one);
 
@@ -239,8 +240,14 @@ export const OPERAND_EXCUSES: readonly Excuse[] = [
   rewriting(
     'json-valid',
     ({ shape, operands: [operand] }) =>
-      shape === 'JSON_VALID(?)' && (!hasType(/^(VARCHAR|CHAR|TEXT|JSON)/)(operand) || hasValue(/\0/)(operand)),
+      shape === 'JSON_VALID(?)' && (!hasType(/^(VARCHAR|CHAR|TEXT|JSON)/)(operand) || hasZeroByte(operand)),
     () => "(IF(({0}) IS NULL, NULL, JSON_VALID({0}) AND HEX({0}) NOT REGEXP '^(..)*00') = 1)",
+  ),
+  rewriting(
+    'zero-byte-in-json',
+    ({ shape, operands }) => /^JSON_| AS JSON|MEMBER OF/.test(shape) && operands.some(hasZeroByte),
+    // MySQL treats this control character as Shoal treats both.
+    (one) => wrapOperands(one, hasZeroByte, (text) => `REPLACE(${text}, _utf8mb4 X'00', _utf8mb4 X'01')`),
   ),
   rewriting(
     'unsigned-in-json',
