@@ -37,9 +37,10 @@ export function hasType(pattern: RegExp): Test {
 
 export const isMember = hasType(/^(ENUM|SET)/);
 
-/** Returns MySQL's values, so that no prediction rests on what Shoal computed. */
-export function valuesOf({ theirs }: Subexpression): readonly string[] {
-  return [...new Set(theirs.rows.flatMap(([value]) => value ?? []))];
+/** Returns MySQL's values, so that no prediction rests on what Shoal computed. Rows that fail have none. */
+export function valuesOf({ theirs, singleRows = [] }: Subexpression): readonly string[] {
+  const rows = theirs.error === undefined ? theirs.rows : singleRows.flatMap((row) => row.theirs.rows);
+  return [...new Set(rows.flatMap(([value]) => value ?? []))];
 }
 
 /** Returns a literal with the bytes of a value. */
