@@ -181,7 +181,9 @@ class Analyzer {
     const [, alias, column] = /^(\w+)\.([a-z][\w\p{L}]*)$/u.exec(sql) ?? [];
     const declared = alias && column && declaredType(this.#definitions.get(this.#tableOf(alias)) ?? '', column);
     // Without rows, every form of an expression would agree with Shoal.
-    const shown = singleRows.find((row) => hasNoRows && (theirs.error ?? row.ours.error ?? row.theirs.error) === undefined);
+    const shown = singleRows.find(
+      (row) => hasNoRows && (theirs.error ?? row.ours.error ?? row.theirs.error) === undefined,
+    );
     const subexpression = {
       ...composite,
       sql,

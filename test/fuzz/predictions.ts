@@ -160,7 +160,14 @@ export class FormSearch {
     };
     const { template, error } = base;
     const revised = this.#latest.bind(this);
-    const statement: AnalyzedStatement = { ...this.#analysis, ...this.#circumstances, template, error, revised, rewrite };
+    const statement: AnalyzedStatement = {
+      ...this.#analysis,
+      ...this.#circumstances,
+      template,
+      error,
+      revised,
+      rewrite,
+    };
     for (const { kind: own, statements, predictsOnly } of EXCUSES) {
       // A combination predicts no more than each of its forms does.
       const kind = predictsOnly === undefined ? (base.kind ?? own) : own;

@@ -215,7 +215,8 @@ export const CONVERSION_EXCUSES: readonly Excuse[] = [
     'utf16-bytes',
     (one, { tables }) => hasUtf16(tables) && (one.operands.some(isText) || one.shape.startsWith('GROUP_CONCAT(')),
     (one) =>
-      /^(JSON_|(LOCATE|CONV|BIN|OCT)\()| AS (JSON|(UN)?SIGNED)|MEMBER OF/.test(one.shape) || comparedOf(one).some(is('json'))
+      /^(JSON_|(LOCATE|CONV|BIN|OCT)\()| AS (JSON|(UN)?SIGNED)|MEMBER OF/.test(one.shape) ||
+      comparedOf(one).some(is('json'))
         ? wrapOperands(one, is('string'), inUtf8mb4('utf8mb4_general_ci'))
         : wrapOperands(
             one,

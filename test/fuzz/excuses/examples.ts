@@ -60,8 +60,8 @@ const RESULTS: readonly Example[] = [
   },
   {
     kind: 'repeated-hour',
-    sql: "SELECT {COUNT(DISTINCT {t1.c1})} FROM r1 t1",
-    table: ["c1 TIMESTAMP NULL", "'2025-10-26 00:30:00+00:00'", "'2025-10-26 01:30:00+00:00'"],
+    sql: 'SELECT {COUNT(DISTINCT {t1.c1})} FROM r1 t1',
+    table: ['c1 TIMESTAMP NULL', "'2025-10-26 00:30:00+00:00'", "'2025-10-26 01:30:00+00:00'"],
   },
   { kind: 'repeated-hour', sql: 'SELECT {MAX({t1.c1})} FROM r1 t1', table: REPEATED_HOUR },
   { kind: 'repeated-hour', sql: 'UPDATE r1 SET c1 = {IFNULL({r1.c1}, {NULL})} ORDER BY id', table: REPEATED_HOUR },
@@ -79,27 +79,27 @@ const RESULTS: readonly Example[] = [
   },
   {
     kind: 'zero-byte-in-json',
-    sql: "SELECT {CAST({t1.c1} AS JSON)} FROM r1 t1",
-    table: ["c1 CHAR(5)", "X'310032'"],
+    sql: 'SELECT {CAST({t1.c1} AS JSON)} FROM r1 t1',
+    table: ['c1 CHAR(5)', "X'310032'"],
   },
   { kind: 'nullif-result', sql: "SELECT {YEARWEEK({NULLIF({'2020-02-29'}, {NULL})})}" },
   { kind: 'nullif-result', sql: "SELECT {NULLIF({DATE'2020-01-02'}, {NULL})}" },
   {
     kind: 'result-read-as-other-type',
-    sql: "SELECT {DAYOFWEEK({LAST_DAY({t1.c1})})} FROM r1 t1",
-    table: ["c1 DATE", "'2000-10-00'"],
+    sql: 'SELECT {DAYOFWEEK({LAST_DAY({t1.c1})})} FROM r1 t1',
+    table: ['c1 DATE', "'2000-10-00'"],
     conditions: LENIENT,
   },
   {
     kind: 'result-read-as-other-type',
-    sql: "SELECT {t1.id} FROM r1 t1 WHERE {{IF({TRUE}, {t1.c1}, {t1.c2})} = {1}}",
+    sql: 'SELECT {t1.id} FROM r1 t1 WHERE {{IF({TRUE}, {t1.c1}, {t1.c2})} = {1}}',
     table: ["c1 SET('x','y'), c2 JSON", "'x', '5'"],
     collation: LATIN1,
   },
   {
     kind: 'result-read-as-other-type',
-    sql: "SELECT {REVERSE({IFNULL({t1.c1}, {1})})} FROM r1 t1",
-    table: ["c1 FLOAT", "12.34"],
+    sql: 'SELECT {REVERSE({IFNULL({t1.c1}, {1})})} FROM r1 t1',
+    table: ['c1 FLOAT', '12.34'],
   },
   { kind: 'result-read-as-other-type', sql: "SELECT {{DAYNAME({'2020-01-02'})} + 0}" },
   {
@@ -379,8 +379,8 @@ const RESULTS: readonly Example[] = [
   })),
   {
     kind: 'utf16-bytes',
-    sql: "SELECT {CAST({t1.c1} AS SIGNED)} FROM r1 t1",
-    table: ["c1 VARCHAR(5)", "X'2D33'"],
+    sql: 'SELECT {CAST({t1.c1} AS SIGNED)} FROM r1 t1',
+    table: ['c1 VARCHAR(5)', "X'2D33'"],
     collation: UTF16,
   },
   {
@@ -517,14 +517,17 @@ const RESULTS: readonly Example[] = [
   {
     kind: 'unconvertible-constant',
     sql: "SELECT {{LPAD({t1.c1}, 4, {'表'})} COLLATE utf8mb4_bin} FROM r1 t1",
-    table: ["c1 VARCHAR(5)", "'a'"],
+    table: ['c1 VARCHAR(5)', "'a'"],
     collation: LATIN1,
   },
   { kind: 'unconvertible-constant', sql: "SELECT {GREATEST({COALESCE({'é'}, {'z'})}, {CONVERT({'a'} USING ascii)})}" },
   {
     kind: 'first-of-two-errors',
     sql: "SELECT {t1.id} FROM r1 t1 WHERE {{t1.c2} = ANY (SELECT {t2.c3} FROM r1 t2 WHERE {{t2.c1} = {'😀'}})}",
-    table: ["c1 CHAR(1) CHARSET latin1, c2 CHAR(1) COLLATE utf8mb4_general_ci, c3 CHAR(1) COLLATE utf8mb4_unicode_ci", "'a', 'a', 'a'"],
+    table: [
+      'c1 CHAR(1) CHARSET latin1, c2 CHAR(1) COLLATE utf8mb4_general_ci, c3 CHAR(1) COLLATE utf8mb4_unicode_ci',
+      "'a', 'a', 'a'",
+    ],
   },
   { kind: 'first-of-two-errors', sql: "SELECT {JSON_MERGE_PATCH({DATE'2020-01-02'}, {CAST({'x'} AS JSON)})}" },
   { kind: 'year-column-conversion', sql: 'SELECT {SUBDATE({t1.c1}, 3)} FROM r1 t1', table: ['c1 YEAR', '1970'] },

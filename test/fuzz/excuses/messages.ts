@@ -105,7 +105,7 @@ function concatenates({ shape, operands: [operand] }: Subexpression, value: stri
 }
 
 /** Returns true if an operand has the value, which is invalid for the type to which the operand is converted. */
-function isTrueConversion(message: string, { subexpressions, roots = [] }: Case): boolean {
+function isTrueConversion(message: string, { sql, subexpressions, roots = [] }: Case): boolean {
   const conversion = failedConversion(message);
   const isFraction = /^1292 Truncated incorrect INTEGER value: '-?\d*\.\d+'$/.test(message);
   if (conversion === undefined || !(isInvalid(conversion) || isFraction)) return false;
@@ -113,8 +113,11 @@ function isTrueConversion(message: string, { subexpressions, roots = [] }: Case)
   if (target === 'number' && roots.some((root) => root.clause === 'condition' && concatenates(root.expression, value)))
     return true;
   const converted = subexpressions.filter((one) => convertsTo(target, one)).flatMap(({ operands }) => operands);
+  // The second assignment of an UPDATE reads what the first has stored.
+  const assigned = /^UPDATE (?:IGNORE )?(\S+) SET (\S+) = /.exec(sql)?.slice(1).join('.');
+  const stored = converted.some((one) => one.sql === assigned) ? roots.slice(0, 1) : [];
   const tested = roots.filter(({ clause }) => clause === 'condition' && target === 'number');
-  return [...converted, ...tested.map(({ expression }) => expression)]
+  return [...converted, ...[...stored, ...tested].map(({ expression }) => expression)]
     .flatMap((one) => [one, ...(/^M(IN|AX)\(|^\(SELECT /.test(one.shape) ? one.operands : [])])
     .some((one) => hasComparableValue(one, value));
 }
@@ -303,7 +306,8 @@ export const MESSAGE_RULES: readonly MessageRule[] = [
       const values = (side === 'ours' ? subexpressions : skipped).filter(is('binary')).flatMap(valuesOf);
       // Shoal shows the first 32 bytes, and MySQL a few from the invalid one on.
       const shown = bytes.toString('latin1');
-      const isShown = (value: string): boolean => (side === 'ours' ? value.slice(0, 32) === shown : value.includes(shown));
+      const isShown = (value: string): boolean =>
+        side === 'ours' ? value.slice(0, 32) === shown : value.includes(shown);
       return areInvalid && values.some(isShown);
     },
   },

@@ -153,10 +153,7 @@ export const OPERAND_EXCUSES: readonly Excuse[] = [
   rewriting(
     'result-read-as-other-type',
     // A branch that is read as a number has its own value, which MySQL loses if it converts the character set.
-    (one) =>
-      /^(IF\(|CASE WHEN )/.test(one.shape) &&
-      one.theirs.types[0] === 'VARCHAR' &&
-      choicesOf(one).some(isMember),
+    (one) => /^(IF\(|CASE WHEN )/.test(one.shape) && one.theirs.types[0] === 'VARCHAR' && choicesOf(one).some(isMember),
     (one) => wrapOperands(one, isMember, (text) => `(${text} + 0)`),
   ),
   rewriting(

@@ -8,7 +8,6 @@ import {
   AGGREGATE,
   hasNull,
   hasType,
-  hasValue,
   hasZeroDate,
   hasZeroPart,
   is,

@@ -263,11 +263,7 @@ export const TEMPORAL_EXCUSES: readonly Excuse[] = [
     'invalid-offset-as-time',
     (one) => timeOperandsOf(one).some(hasDateAndMore),
     (one) =>
-      wrapOperands(
-        one,
-        (operand) => timeOperandsOf(one).includes(operand) && hasDateAndMore(operand),
-        withoutDate,
-      ),
+      wrapOperands(one, (operand) => timeOperandsOf(one).includes(operand) && hasDateAndMore(operand), withoutDate),
   ),
   rewriting(
     'json-date-as-time',
