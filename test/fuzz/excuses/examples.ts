@@ -48,6 +48,11 @@ const RESULTS: readonly Example[] = [
     sql: 'SELECT {CAST({t1.c1} AS DATE)} FROM r1 t1',
     table: ['c1 YEAR', '2020', '1999'],
   },
+  {
+    kind: 'json-date-as-time',
+    sql: "SELECT {CAST({t1.c1} AS TIME)} FROM r1 t1",
+    table: ["c1 JSON", "'\"2020-02-29\"'", "'\"1000\"'"],
+  },
   { kind: 'json-date-as-time', sql: "SELECT {HOUR({CAST({TIMESTAMP'2020-01-02 03:04:05'} AS JSON)})}" },
   { kind: 'invalid-offset-as-time', sql: "SELECT {MINUTE({'2020-01-02 03:04:05-01:00:00'})}" },
   { kind: 'rounded-quotient', sql: 'SELECT {{t1.c1} / {7}} FROM r1 t1', table: ['c1 TIME(6)', "'10:20:30'"] },

@@ -75,7 +75,9 @@ export function withoutFailingParts(statement: AnalyzedStatement): readonly stri
 /** Returns the statement with NULL for the innermost parts that raise MySQL's error on both servers, whatever it is. */
 export function withoutFirstError({ error, subexpressions, rewrite }: AnalyzedStatement): readonly string[] {
   const fails = ({ ours, theirs }: Answers): boolean =>
-    error !== undefined && theirs.error === error && numberOf(ours.error ?? '') === numberOf(error);
+    error !== undefined &&
+    raises(theirs, error) &&
+    (raises(ours, error) || numberOf(ours.error ?? '') === numberOf(error));
   const innermost = subexpressions.filter((one) => fails(one) && !one.operands.some(fails));
   return innermost.length === 0 ? [] : [rewrite(new Map(innermost.map((one) => [one, 'NULL'])))];
 }

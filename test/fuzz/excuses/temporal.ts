@@ -29,6 +29,7 @@ const READS_TEMPORAL =
 const isBeyondSigned = (one: Subexpression): boolean => is('integer')(one) && reaches(2 ** 63)(one);
 const hasDateAndMore = (one: Subexpression): boolean => is('string')(one) && hasValue(new RegExp(DATE_AND_MORE))(one);
 const isJsonDate = (one: Subexpression): boolean => is('json')(one) && hasValue(/^"\d{4}-\d\d-\d\d/)(one);
+const isJsonString = (one: Subexpression): boolean => is('json')(one) && hasValue(/^"[\d -]/)(one);
 const hasBareDate = hasValue(/^\d{4}-\d\d-\d\d$/);
 
 const withoutDate = (text: string): string =>
@@ -284,6 +285,16 @@ export const TEMPORAL_EXCUSES: readonly Excuse[] = [
         one,
         (operand) => isJsonDate(operand) && !timeOperandsOf(one).includes(operand),
         (text) => `CONCAT(IF(JSON_TYPE(${text}) LIKE 'DATE%', CAST(${text} AS DATETIME(6)), JSON_UNQUOTE(${text})))`,
+      ),
+  ),
+  rewriting(
+    'json-date-as-time',
+    (one) => timeOperandsOf(one).some(isJsonString),
+    (one) =>
+      wrapOperands(
+        one,
+        (operand) => timeOperandsOf(one).includes(operand) && isJsonString(operand),
+        (text) => `IF(JSON_TYPE(${text}) IN ('STRING', 'TIME'), JSON_UNQUOTE(${text}), NULL)`,
       ),
   ),
   rewriting(
