@@ -50,8 +50,8 @@ const RESULTS: readonly Example[] = [
   },
   {
     kind: 'json-date-as-time',
-    sql: "SELECT {CAST({t1.c1} AS TIME)} FROM r1 t1",
-    table: ["c1 JSON", "'\"2020-02-29\"'", "'\"1000\"'"],
+    sql: 'SELECT {CAST({t1.c1} AS TIME)} FROM r1 t1',
+    table: ['c1 JSON', '\'"2020-02-29"\'', '\'"1000"\''],
   },
   { kind: 'json-date-as-time', sql: "SELECT {HOUR({CAST({TIMESTAMP'2020-01-02 03:04:05'} AS JSON)})}" },
   { kind: 'invalid-offset-as-time', sql: "SELECT {MINUTE({'2020-01-02 03:04:05-01:00:00'})}" },
@@ -121,6 +121,10 @@ const RESULTS: readonly Example[] = [
     kind: 'temporal-beside-other-type',
     sql: "SELECT {{t1.c1} IN ({'23:59:59'}, {NULL})} FROM r1 t1",
     table: ['c1 TIME', "'23:59:59'"],
+  },
+  {
+    kind: 'mixed-in-list',
+    sql: 'SELECT {CASE {18446744073709551615} WHEN {-1} THEN {1} END}',
   },
   {
     kind: 'mixed-in-list',

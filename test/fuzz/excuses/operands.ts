@@ -189,6 +189,11 @@ export const OPERAND_EXCUSES: readonly Excuse[] = [
     (one) => [asComparisons(one), asSeparateLists(one)],
   ),
   rewriting(
+    'mixed-in-list',
+    (one) => one.shape === 'CASE ? WHEN ? THEN ? END' && comparedOf(one).some(hasType(/^BIGINT UNSIGNED/)),
+    () => 'CASE WHEN ({0}) = ({1}) THEN {2} END',
+  ),
+  rewriting(
     'collation-inside-hash',
     ({ shape, operands }) => shape.startsWith('SHA2(') && operands.some((one) => one.operands.length > 0),
     (one) => wrapOperands(one, isText, (text) => `CONCAT(${text})`),
