@@ -65,7 +65,11 @@ function avoidableFailures(
 /** Returns the statement with NULL for the parts that raise MySQL's error, and also for those whose errors it hides. */
 export function withoutFailingParts(statement: AnalyzedStatement): readonly string[] {
   const { error = '', subexpressions, rewrite } = statement;
-  const first = avoidableFailures(statement, error);
+  // A strict write stops at the warning that DIV raises before its error.
+  const overflow = /^1292 Truncated incorrect DECIMAL value: '-?[\d.]+'$/.test(error)
+    ? subexpressions.find(({ shape, theirs }) => shape === '? DIV ?' && theirs.error !== undefined)
+    : undefined;
+  const first = avoidableFailures(statement, overflow?.theirs.error ?? error);
   if (first.length === 0) return [];
   const errors = new Set(subexpressions.flatMap(({ theirs }) => theirs.error ?? []));
   const all = [...first, ...[...errors].flatMap((hidden) => avoidableFailures(statement, hidden))];
