@@ -99,6 +99,8 @@ function convertedValue(column: string, from: string, to: string, charset: strin
   const [isFromTime, isToTime] = [from, to].map((type) => /^TIME(\(|$)/.test(type));
   // MySQL counts the day of a date without a month as 24 hours.
   if (from.startsWith('DATETIME') && isToTime) return `CAST(${column} AS TIME(6))`;
+  if (/CHAR|TEXT/.test(from) && isToTime)
+    return `REGEXP_REPLACE(CONVERT(${column} USING utf8mb4), '(?<=^[0-9]{4})00(?=[0-9]{8})', '01')`;
   if (isFromTime !== isToTime && [from, to].every((type) => /^(DATE|TIME)/.test(type))) return column;
   if (isMember && isToNumber) return `${column} + 0`;
   if (from.startsWith('YEAR') && /^(TIME|DATE)/.test(to)) return `${column} + 0`;
