@@ -21,6 +21,7 @@ import {
   wrapOperands,
 } from './subexpressions.ts';
 import { withHint } from './temporal.ts';
+import { hasUtf16 } from './wording.ts';
 
 const COLLATION_MIX = /^12(67|70|71) /;
 /** The collations of utf8mb4 that compare the generated strings as one of another character set does. */
@@ -63,7 +64,8 @@ function unicodeForms(one: Subexpression, { conditions }: Circumstances): readon
   const selects = /^(IF\(|CASE WHEN |ELT\(\?|MAKE_SET\(\?)/.test(one.shape);
   const converting = (test: (operand: Subexpression) => boolean) => (convert: (text: string) => string) =>
     wrapOperands(one, test, (text) => (selects && text === '{0}' ? text : convert(text)));
-  // A converted member has lost its number. The constants beside it can give way, unless that loses a character.
+  // CONVERT turns an ENUM or SET into a plain string, which has another numeric value. So the first form converts only
+  // the other operands, to the column's collation, unless Shoal's result shows that a character was replaced.
   const keepsMember = choicesOf(one).some(isMember) && !one.ours.rows.some(([value]) => value?.includes('?'));
   const besideMember = keepsMember ? namedAs('IMPLICIT').slice(0, 1).map(inCollation) : [];
   return [
@@ -109,8 +111,6 @@ function jsonRank(text: string, one: Subexpression): string {
 }
 
 const isConstantTemporal = (one: Subexpression): boolean => one.isConstant && isTemporal(one);
-
-const hasUtf16 = (tables: string): boolean => /COLLATE[ =]utf16_/.test(tables);
 
 /**
  * Returns a string for a utf16 ENUM or SET of the given type. If a string is no member, MySQL reads it as a number,

@@ -27,6 +27,7 @@ import {
   comparableValue,
   type FailedConversion,
   failedConversion,
+  hasUtf16,
   isNumeric,
   messagesIn,
   messagesOf,
@@ -210,7 +211,7 @@ export const MESSAGE_RULES: readonly MessageRule[] = [
       if (conversion.target === 'date' && own.every(isParsed) && own.length > 0 && own.length <= other.length)
         return true;
       // MySQL prints a utf16 value up to its first zero byte, and overwrites a constant where it cuts it.
-      const isGarbled = /COLLATE[ =]utf16_/.test(found.tables) || conversion.value.includes('\\x00');
+      const isGarbled = hasUtf16(found.tables) || conversion.value.includes('\\x00');
       return (
         side === 'theirs' && isGarbled && others.some((other) => failedConversion(other)?.target === conversion.target)
       );
@@ -261,7 +262,7 @@ export const MESSAGE_RULES: readonly MessageRule[] = [
         (value.startsWith(`${conversion?.value}e`) && Math.abs(Number(value)) >= 1e81);
       if (conversion !== undefined && found.subexpressions.some((one) => valuesOf(one).some(isCut))) return true;
       // Every utf16 string begins with such a byte.
-      const isCutToNothing = conversion?.value === '' && /COLLATE[ =]utf16_/.test(found.tables);
+      const isCutToNothing = conversion?.value === '' && hasUtf16(found.tables);
       const extremes = found.subexpressions.filter((one) => isText(one) && /^M(IN|AX)\(/.test(one.shape));
       const values = extremes.flatMap(({ operands }) => operands.flatMap(valuesOf));
       if (isCutToNothing && values.some((value) => isTrueConversion(message.replace(/''$/, `'${value}'`), found)))

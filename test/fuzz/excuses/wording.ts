@@ -100,8 +100,10 @@ export function raises(answer: Answer, message: string): boolean {
   return messagesOf(answer).some((raised) => topicOf(raised) === topic);
 }
 
+export const hasUtf16 = (tables: string): boolean => /COLLATE[ =]utf16_/.test(tables);
+
 /** Returns true if Shoal raises a message of MySQL's, which has a utf16 value only up to its first zero byte. */
 export function raisesInFull(ours: Answer, message: string, tables: string): boolean {
-  const isCut = /COLLATE[ =]utf16_/.test(tables) && message.endsWith(" value: ''");
+  const isCut = hasUtf16(tables) && message.endsWith(" value: ''");
   return isCut && messagesOf(ours).some((own) => own.startsWith(message.slice(0, -1)));
 }
