@@ -126,6 +126,8 @@ export const FEATURES = {
   'prepared-priority': 30,
   /** Binlog nodes compare their files by checksums, and one that differs stops serving. */
   'binlog-checksums': 30,
+  /** Stores apply a range deletion in the order of the Raft log. */
+  'ordered-range-deletion': 31,
 } as const;
 
 export type Feature = keyof typeof FEATURES;
