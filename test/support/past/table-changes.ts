@@ -1,0 +1,201 @@
+/**
+ * The statements that give a database a past: they leave old row versions, discarded key ranges and used ids behind. Each
+ * comes with its effect on a model of the tables. This file does no I/O, so the simulator can use it too.
+ */
+
+import type { Random } from '../../../base/index.ts';
+
+export const DATABASE = 'past';
+
+export interface TableModel {
+  /** The column `v` by `id`. */
+  readonly rows: ReadonlyMap<number, number>;
+  readonly hasIndex: boolean;
+  /** The number of partitions, or 0. */
+  readonly partitions: number;
+  /** The upper bounds of range partitions. It is empty in other tables. */
+  readonly bounds: readonly number[];
+}
+
+/** The tables by name, or undefined while the database does not exist. */
+export type DatabaseModel = ReadonlyMap<string, TableModel> | undefined;
+
+export interface Change {
+  readonly sql: string;
+  readonly after: DatabaseModel;
+  /** The error with which the statement must fail. */
+  readonly errno?: number;
+}
+
+export interface Sizes {
+  /** The most rows that one statement inserts. */
+  readonly rows: number;
+  readonly tables: number;
+  /** The most hash partitions of a table. */
+  readonly partitions: number;
+}
+
+interface Context {
+  readonly random: Random;
+  readonly sizes: Sizes;
+  /** The qualified name of a random table, and its model. */
+  readonly name: string;
+  readonly table: TableModel;
+  /** A qualified name that no table has. */
+  readonly freeName: string;
+  readonly tables: ReadonlyMap<string, TableModel>;
+}
+
+/** Returns undefined if the change does not apply to this table. */
+type Planner = (context: Context) => Change | undefined;
+
+const DUPLICATE_KEY = 1062;
+const OUT_OF_RANGE = 1264;
+const VALUES = 500;
+const MAX_TINYINT = 127;
+const EMPTY: TableModel = { rows: new Map(), hasIndex: false, partitions: 0, bounds: [] };
+
+function withTable({ tables, name, table }: Context, sql: string, changed: Partial<TableModel>): Change {
+  return { sql, after: new Map(tables).set(name, { ...table, ...changed }) };
+}
+
+function keeping(context: Context, sql: string, keeps: (id: number) => boolean, more?: Partial<TableModel>): Change {
+  return withTable(context, sql, { ...more, rows: new Map([...context.table.rows].filter(([id]) => keeps(id))) });
+}
+
+function without({ tables, name }: Context): Map<string, TableModel> {
+  return new Map([...tables].filter(([each]) => each !== name));
+}
+
+function creating({ tables, freeName, sizes }: Context, definition: string, table: TableModel): Change | undefined {
+  if (tables.size >= sizes.tables) return undefined;
+  return { sql: `CREATE TABLE ${freeName} ${definition}`, after: new Map(tables).set(freeName, table) };
+}
+
+function hasDuplicates({ rows }: TableModel): boolean {
+  return new Set(rows.values()).size < rows.size;
+}
+
+function rangePartition(bound: number): string {
+  return `PARTITION p${bound} VALUES LESS THAN (${bound})`;
+}
+
+function create(context: Context): Change | undefined {
+  const { random, sizes } = context;
+  const columns = '(id INT PRIMARY KEY, v INT NOT NULL, pad VARCHAR(200))';
+  const bounds = [1, 2, 3].map((each) => each * sizes.rows);
+  const partitions = 1 + random.below(sizes.partitions);
+  switch (random.below(3)) {
+    case 0:
+      return creating(context, columns, EMPTY);
+    case 1:
+      return creating(context, `${columns} PARTITION BY HASH (id) PARTITIONS ${partitions}`, { ...EMPTY, partitions });
+    default: {
+      const definition = `${columns} PARTITION BY RANGE (id) (${bounds.map(rangePartition)})`;
+      return creating(context, definition, { ...EMPTY, bounds, partitions: bounds.length });
+    }
+  }
+}
+
+function fill(context: Context): Change {
+  const { random, sizes, name, table } = context;
+  const count = 1 + random.below(sizes.rows);
+  const first = random.below((table.bounds.at(-1) ?? 3 * sizes.rows) - count + 1);
+  const added = Array.from({ length: count }, (_, i) => [first + i, random.below(VALUES)] as const);
+  const values = added.map(([id, v]) => `(${id}, ${v}, SHA2(${id + v}, 256))`);
+  return withTable(context, `REPLACE INTO ${name} (id, v, pad) VALUES ${values}`, {
+    rows: new Map([...table.rows, ...added]),
+  });
+}
+
+export const PLANNERS = {
+  create,
+  fill,
+  update: (context) =>
+    withTable(context, `UPDATE ${context.name} SET v = v + 1`, {
+      rows: new Map([...context.table.rows].map(([id, v]) => [id, v + 1])),
+    }),
+  delete: (context) => {
+    const step = 2 + context.random.below(9);
+    return keeping(context, `DELETE FROM ${context.name} WHERE id % ${step} > 0`, (id) => id % step === 0);
+  },
+  truncate: (context) => keeping(context, `TRUNCATE TABLE ${context.name}`, () => false),
+  drop: (context) => ({ sql: `DROP TABLE ${context.name}`, after: without(context) }),
+  'drop-database': ({ random }) =>
+    random.below(8) === 0 ? { sql: `DROP DATABASE ${DATABASE}`, after: undefined } : undefined,
+  rename: (context) => ({
+    sql: `RENAME TABLE ${context.name} TO ${context.freeName}`,
+    after: without(context).set(context.freeName, context.table),
+  }),
+  'create-select': (context) =>
+    creating(context, `(PRIMARY KEY (id)) SELECT * FROM ${context.name}`, { ...EMPTY, rows: context.table.rows }),
+  index: (context) => {
+    const { hasIndex } = context.table;
+    const sql = `ALTER TABLE ${context.name} ${hasIndex ? 'DROP INDEX by_v' : 'ADD INDEX by_v (v)'}`;
+    return withTable(context, sql, { hasIndex: !hasIndex });
+  },
+  copy: ({ name, random, tables }) => ({
+    sql: `ALTER TABLE ${name} MODIFY pad VARCHAR(${100 + random.below(100)}), ALGORITHM = COPY`,
+    after: tables,
+  }),
+  'add-partition': (context) => {
+    const { bounds, partitions } = context.table;
+    if (bounds.length === 0) return undefined;
+    const bound = bounds.at(-1)! + context.sizes.rows;
+    const sql = `ALTER TABLE ${context.name} ADD PARTITION (${rangePartition(bound)})`;
+    return withTable(context, sql, { bounds: [...bounds, bound], partitions: partitions + 1 });
+  },
+  'drop-partition': (context) => {
+    const [first = 0, ...bounds] = context.table.bounds;
+    if (bounds.length === 0) return undefined;
+    const sql = `ALTER TABLE ${context.name} DROP PARTITION p${first}`;
+    return keeping(context, sql, (id) => id >= first, { bounds, partitions: bounds.length });
+  },
+  'truncate-partition': (context) => {
+    const [first] = context.table.bounds;
+    if (first === undefined) return undefined;
+    return keeping(context, `ALTER TABLE ${context.name} TRUNCATE PARTITION p${first}`, (id) => id >= first);
+  },
+  'failed-index': ({ name, table, tables }) =>
+    table.partitions === 0 && hasDuplicates(table)
+      ? { sql: `ALTER TABLE ${name} ADD UNIQUE (v)`, errno: DUPLICATE_KEY, after: tables }
+      : undefined,
+  'failed-copy': ({ name, table, tables }) =>
+    [...table.rows.values()].some((v) => v > MAX_TINYINT)
+      ? { sql: `ALTER TABLE ${name} MODIFY v TINYINT NOT NULL`, errno: OUT_OF_RANGE, after: tables }
+      : undefined,
+  'failed-create': ({ name, freeName, table, tables }) =>
+    hasDuplicates(table)
+      ? { sql: `CREATE TABLE ${freeName} (PRIMARY KEY (v)) SELECT v FROM ${name}`, errno: DUPLICATE_KEY, after: tables }
+      : undefined,
+} as const satisfies Record<string, Planner>;
+
+export type ChangeKind = keyof typeof PLANNERS;
+
+/** Statements that add are listed more than once, so that the others find something to remove. */
+export const ALL_KINDS: readonly ChangeKind[] = [
+  ...(Object.keys(PLANNERS) as ChangeKind[]),
+  'create',
+  'fill',
+  'update',
+];
+
+/** The DDL that reads a whole table, and so runs long enough to be interrupted. */
+export const SLOW_KINDS: readonly ChangeKind[] = ['copy', 'index', 'create-select', 'failed-copy'];
+
+/** Draws a change of one of these kinds. A missing database or table is created first, and an empty table is filled. */
+export function planChange(tables: DatabaseModel, random: Random, sizes: Sizes, kinds = ALL_KINDS): Change {
+  if (tables === undefined) return { sql: `CREATE DATABASE ${DATABASE}`, after: new Map() };
+  const names = Array.from({ length: sizes.tables + 1 }, (_, i) => `${DATABASE}.t${i}`);
+  const freeName = names.find((name) => !tables.has(name))!;
+  const used = names.filter((name) => tables.has(name));
+  const empty = used.find((name) => tables.get(name)?.rows.size === 0);
+  const name = empty ?? used[random.below(Math.max(1, used.length))] ?? '';
+  const context = { random, sizes, name, table: tables.get(name) ?? EMPTY, freeName, tables };
+  if (empty !== undefined) return fill(context);
+  for (const left = used.length === 0 ? [] : [...kinds]; left.length > 0; ) {
+    const change = PLANNERS[left.splice(random.below(left.length), 1)[0]!](context);
+    if (change !== undefined) return change;
+  }
+  return create(context) ?? fill(context);
+}
