@@ -1,7 +1,8 @@
 /** Helpers for reading the binlog files in a backup target. */
 
-import { DamagedLog, EVENT_LENGTH_OFFSET, HEADER_BYTES } from '../binlog/index.ts';
-import { BackupError, type TargetReader } from './target.ts';
+import { DamagedLog, EMPTY_PREFIX, EVENT_LENGTH_OFFSET, extendPrefix, HEADER_BYTES } from '../binlog/index.ts';
+import { requireFile } from './copied-file.ts';
+import { BackupError, type BackupTarget, type TargetReader } from './target.ts';
 
 const CHUNK_BYTES = 1 << 20;
 /** The first events of most files fit into this, and a small read fetches few objects. */
@@ -29,6 +30,20 @@ export async function* eventsOf(
     yield piece.subarray(0, whole);
     at += whole;
   }
+}
+
+/** Returns the checksum of the events before `end`. Throws BackupError if the file is missing or damaged. */
+export async function readPrefixChecksum(target: BackupTarget, name: string, end: number): Promise<number> {
+  let prefix = EMPTY_PREFIX;
+  if (end <= prefix.position) return prefix.checksum;
+  const reader = await requireFile(target, name);
+  try {
+    for await (const events of eventsOf(reader, prefix.position, end, `${target.url}/${name}`))
+      prefix = extendPrefix(prefix, events);
+  } finally {
+    await reader.close();
+  }
+  return prefix.checksum;
 }
 
 /** Returns the names of the binlog files from `first` to `last`, inclusive. */

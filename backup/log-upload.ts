@@ -1,8 +1,9 @@
 /** The upload of one binlog to one backup target. */
 
-import { composeTs, type Env, type KvPair, physicalMsOf, reportIfBug } from '../base/index.ts';
-import { LogCopy, logName, logNumber, MAGIC } from '../binlog/index.ts';
+import { composeTs, type Env, type KvPair, messageOf, physicalMsOf, reportIfBug } from '../base/index.ts';
+import { EMPTY_PREFIX, LogCopy, logName, logNumber, MAGIC } from '../binlog/index.ts';
 import {
+  BINLOG_PREFIX_DIFFERS,
   type BinaryLog,
   binlogStartKey,
   decodeBinlogStart,
@@ -17,6 +18,7 @@ import type { Storage } from '../tikv-lite/index.ts';
 import { markAbandonedLogs } from './forked-logs.ts';
 import { historyOf, readHistory } from './history.ts';
 import { CHAINED_LOG_FORMAT, FORMAT } from './layout.ts';
+import { readPrefixChecksum } from './log-events.ts';
 import { advanceBackupSlot, type LogBackupTask } from './log-record.ts';
 import {
   encodeSettings,
@@ -51,6 +53,9 @@ const MAX_SETTINGS_HISTORY_MS = 300_000;
 /** Older interruptions are forgotten, which only makes their gaps begin at the last commit before them. */
 const MAX_INTERRUPTIONS = 100;
 
+const OTHER_COPY_TEXT =
+  'differs from the copy in the target; run shoal ctl binlog check, and if the server has the right one, back up to a new target';
+
 /** The upload has to begin again, with the new binlog. */
 export class BinlogResetError extends BackupError {}
 
@@ -78,11 +83,12 @@ export class LogUpload {
   /** The error that ended the binlog stream. */
   failure: unknown;
   readonly #uploadEnded: Promise<void>;
+  readonly #dumpAnswered: Promise<void>;
 
   private constructor(
     options: LogUploadOptions,
     { order, target, start, reachedMs, gaps }: Pick<LogUpload, 'order' | 'target' | 'start' | 'reachedMs' | 'gaps'>,
-    place: LogPosition,
+    { prefixChecksum, ...place }: LogPosition & { readonly prefixChecksum: number },
     { all, end }: SettingsFile,
   ) {
     this.#options = options;
@@ -97,17 +103,21 @@ export class LogUpload {
     this.#settingsFileEnd = end;
     this.#settingsTimeMs = all.at(-1)?.atMs ?? order.sinceMs;
     this.copy = new LogCopy({
+      prefixChecksum,
       write: (file, position, bytes) => this.#append(`${logFolder(start)}/${file}`, position, bytes),
     });
     const request = { ...this.#position, gtids: undefined, waits: true, checksum: 'CRC32', heartbeatMs: 0 } as const;
-    this.#uploadEnded = options.binlog.dump(request, this.copy).then(
+    this.#uploadEnded = options.binlog.dump({ ...request, prefixChecksum }, this.copy).then(
       () => {
         this.failure ??= new BackupError('the binary log stream ended unexpectedly');
       },
       (error: unknown) => {
-        this.failure ??= error;
+        this.failure ??= messageOf(error).includes(BINLOG_PREFIX_DIFFERS)
+          ? new BackupError(`${this.uploadedPosition.file} ${OTHER_COPY_TEXT}`)
+          : error;
       },
     );
+    this.#dumpAnswered = Promise.race([this.copy.accepted, this.#uploadEnded]);
   }
 
   /** Throws BackupError, or SqlError if the binlog is unavailable. */
@@ -138,13 +148,18 @@ export class LogUpload {
       interruptions: [...(stored?.interruptions ?? []), ...stop].slice(-MAX_INTERRUPTIONS),
     };
     const parts = { order, target, start, gaps, reachedMs: shipped?.reachedMs ?? 0 };
-    if (continues) return new LogUpload(options, parts, shipped, settings);
+    if (continues) {
+      const name = `${logFolder(start)}/${shipped.file}`;
+      const prefixChecksum = shipped.prefixChecksum ?? (await readPrefixChecksum(target, name, shipped.position));
+      return new LogUpload(options, parts, { ...shipped, prefixChecksum }, settings);
+    }
     // Upload whole files, starting early enough to include the position of the newest whole backup.
     const { backups } = historyOf(await readHistory(target, { sinceNewestOf: gaps.serverUuid }), gaps.serverUuid);
     const copies = backups.filter(({ log }) => log?.start === start && names.has(log.file));
     const newest = copies.findLast(({ scope }) => scope === undefined) ?? copies.at(-1);
     const [first = file] = [newest?.log?.file ?? file, file].sort();
-    return new LogUpload(options, parts, { file: first, position: MAGIC.length }, settings);
+    const place = { file: first, position: MAGIC.length, prefixChecksum: EMPTY_PREFIX.checksum };
+    return new LogUpload(options, parts, place, settings);
   }
 
   get uploadedPosition(): LogPosition {
@@ -153,6 +168,8 @@ export class LogUpload {
 
   /** Uploads the events received so far and records the progress in the target. */
   async uploadPendingEvents(): Promise<void> {
+    // The position in the target says nothing about a binlog that may still refuse to continue it.
+    await this.#dumpAnswered;
     if (this.failure !== undefined) throw this.failure;
     const { storage, binlog, env, sql } = this.#options;
     const ts = await storage.currentTs();
@@ -166,7 +183,7 @@ export class LogUpload {
       throw new BinlogResetError('the binary log was reset: take a new backup with BACKUP DATABASE');
     await this.copy.flush();
     await this.#backUpSettings(physicalMsOf(ts));
-    const { uploadedPosition: place } = this;
+    const [place, prefixChecksum] = [this.uploadedPosition, this.copy.writtenChecksum];
     // The binlog has recorded every unlogged commit before `ts` and before `place` by now.
     await this.#saveGaps();
     const isAtEnd = place.file > end.file || (place.file === end.file && place.position >= end.position);
@@ -178,6 +195,7 @@ export class LogUpload {
       await writeUploadProgress(this.target, this.start, {
         format: this.#format,
         ...place,
+        prefixChecksum,
         reachedMs,
         gaps: this.gaps.version,
         ...(skewedPeriods.length > 0 && { skewedPeriods }),

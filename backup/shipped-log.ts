@@ -22,6 +22,8 @@ export interface UploadProgress {
   readonly format: number;
   readonly file: string;
   readonly position: number;
+  /** The checksum of the file's events before the position. Absent before 0.20.0. */
+  readonly prefixChecksum?: number | undefined;
   readonly reachedMs: number;
   /** Absent where there were none, and in records of earlier versions. */
   readonly skewedPeriods?: readonly SkewedPeriod[] | undefined;

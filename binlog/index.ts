@@ -2,6 +2,7 @@
 
 export { BinlogNode, endLog, gcLimitOf } from './binlog-node.ts';
 export { adoptNewestFormat } from './event-format.ts';
+export { EMPTY_PREFIX, extendPrefix } from './files/file-checksums.ts';
 export { LogFiles, type LogFilesOptions } from './files/log-files.ts';
 export { logName, logNumber } from './files/log-names.ts';
 export { EventBuffer } from './format/event-buffer.ts';

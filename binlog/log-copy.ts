@@ -3,7 +3,9 @@
  * request the dump with event checksums enabled.
  */
 
+import { withResolvers } from '../base/index.ts';
 import type { DumpClient, LogPosition } from '../sql/index.ts';
+import { EMPTY_PREFIX, extendPrefix } from './files/file-checksums.ts';
 import { FILE_FLAGS_OFFSET } from './files/listed-files.ts';
 import { logName, logNumber } from './files/log-names.ts';
 import {
@@ -22,6 +24,8 @@ export interface LogCopyOptions {
   write(file: string, position: number, bytes: readonly Uint8Array[]): Promise<void>;
   /** The name of the side log that is dumped. Its files get the names that they have on disk. */
   readonly name?: string | undefined;
+  /** The checksum of the events that precede the dump in its first file. */
+  readonly prefixChecksum?: number | undefined;
   /** The copy ends before the first event for which this returns true. */
   readonly isEnd?: ((event: Buffer) => boolean) | undefined;
 }
@@ -32,16 +36,24 @@ export class LogCopy implements DumpClient {
   readonly #options: LogCopyOptions;
   #file = '';
   #position = 0;
+  /** The checksum of the file's events before `#position`. */
+  #checksum: number;
   /** The buffered events, which end at `#position`. */
   readonly #unwrittenBuffers: Buffer[] = [];
   #unwrittenBytes = 0;
   #writing: Promise<void> = Promise.resolve();
   #writtenPosition: LogPosition = { file: '', position: 0 };
   readonly #wakeCallbacks: (() => void)[] = [];
+  /** The checksum of the file's events before `writtenPosition`, with which a later dump can continue the copy. */
+  writtenChecksum: number;
   isGone = false;
+  readonly #acceptance = withResolvers<void>();
+  /** Resolves with the first event, which shows that the binlog has accepted the dump. */
+  readonly accepted = this.#acceptance.promise;
 
   constructor(options: LogCopyOptions) {
     this.#options = options;
+    this.#checksum = this.writtenChecksum = options.prefixChecksum ?? EMPTY_PREFIX.checksum;
   }
 
   /** The position up to which the copy is written. The file name is empty until the first write. */
@@ -72,6 +84,7 @@ export class LogCopy implements DumpClient {
       this.disconnect();
       return undefined;
     }
+    this.#checksum = extendPrefix({ position: this.#position, checksum: this.#checksum }, bytes).checksum;
     this.#bufferBytes(bytes);
     return this.#unwrittenBytes < WRITE_BATCH_BYTES ? undefined : this.flush();
   }
@@ -83,6 +96,7 @@ export class LogCopy implements DumpClient {
   }
 
   async #handleRotateEvent(rotate: Buffer): Promise<void> {
+    this.#acceptance.resolve();
     await this.flush();
     const name = rotate.toString('latin1', HEADER_BYTES + 8, rotate.length - CHECKSUM_BYTES);
     const number = logNumber(name, this.#options.name);
@@ -92,7 +106,7 @@ export class LogCopy implements DumpClient {
     this.#file = next;
     this.#position = Number(rotate.readBigUInt64LE(HEADER_BYTES));
     if (this.#position > MAGIC.length) return;
-    this.#position = 0;
+    [this.#position, this.#checksum] = [0, EMPTY_PREFIX.checksum];
     this.#bufferBytes(Buffer.from(MAGIC));
   }
 
@@ -104,10 +118,10 @@ export class LogCopy implements DumpClient {
 
   async #write(): Promise<void> {
     if (this.#unwrittenBytes === 0) return;
-    const end = { file: this.#file, position: this.#position };
+    const [end, checksum] = [{ file: this.#file, position: this.#position }, this.#checksum];
     const from = this.#position - this.#unwrittenBytes;
     this.#unwrittenBytes = 0;
     await this.#options.write(end.file, from, this.#unwrittenBuffers.splice(0));
-    this.#writtenPosition = end;
+    [this.#writtenPosition, this.writtenChecksum] = [end, checksum];
   }
 }

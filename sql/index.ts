@@ -199,7 +199,12 @@ export type {
   LogStatus,
   ShowBinlogEventsRow,
 } from './statement/binary-log.ts';
-export { BINLOG_DIFFERS, BINLOG_HISTORY_LOST, BINLOG_STALLED_TEXT } from './statement/binary-log.ts';
+export {
+  BINLOG_DIFFERS,
+  BINLOG_HISTORY_LOST,
+  BINLOG_PREFIX_DIFFERS,
+  BINLOG_STALLED_TEXT,
+} from './statement/binary-log.ts';
 export type { BatchedTransaction } from './statement/binlog-metadata.ts';
 export type { ColumnMatch, EventDecoder, JsonPatch, ReplayedRow, ReplayedRows } from './statement/event-decoder.ts';
 export type { OkResult, ResultColumn } from './statement/result.ts';

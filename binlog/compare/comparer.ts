@@ -133,6 +133,7 @@ export class LogComparer {
       firstFile: files?.files[0]?.number ?? 0,
       isOutvoted: files !== undefined && this.#verdictOn(files)?.kind === 'outvoted',
       isRebuilding: this.#rebuilds.has(log),
+      isConfirmed: false,
     };
   }
 

@@ -27,7 +27,7 @@ interface KnownPrefixes {
   damage?: DamagedLog;
 }
 
-const EMPTY_PREFIX: Prefix = { position: MAGIC.length, checksum: 0 };
+export const EMPTY_PREFIX: Prefix = { position: MAGIC.length, checksum: 0 };
 const SPACING_BYTES = 16 << 20;
 /** Nodes ask for positions shortly after those of their last requests. */
 const RECENT_RESULTS = 16;
@@ -133,7 +133,8 @@ export class FileChecksums {
   }
 }
 
-function extendPrefix({ position, checksum }: Prefix, events: Buffer, limit: number): Prefix {
+/** Appends complete events to a prefix, as far as they end at or before `limit`. */
+export function extendPrefix({ position, checksum }: Prefix, events: Buffer, limit = Number.POSITIVE_INFINITY): Prefix {
   let [at, combined] = [0, checksum];
   while (at < events.length) {
     const end = at + events.readUInt32LE(at + EVENT_LENGTH_OFFSET);

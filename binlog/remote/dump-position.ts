@@ -5,6 +5,7 @@
 
 import type { GtidSet } from '../../engine/index.ts';
 import type { DumpRequest } from '../../sql/index.ts';
+import { EMPTY_PREFIX, extendPrefix } from '../files/file-checksums.ts';
 import {
   CHECKSUM_BYTES,
   EVENT,
@@ -21,6 +22,8 @@ export class DumpPosition {
   readonly #request: DumpRequest;
   #file = '';
   #position = 0;
+  /** It is tracked only for a request that has one. */
+  #prefixChecksum: number | undefined;
   #eventCount = 0;
   /** True while a resumed dump is sending its initial events, which the client already has. */
   #isResendingInitialEvents = false;
@@ -28,6 +31,7 @@ export class DumpPosition {
 
   constructor(request: DumpRequest) {
     this.#request = request;
+    this.#prefixChecksum = request.prefixChecksum;
   }
 
   /** The number of events received, including repeated ones and heartbeats. */
@@ -47,7 +51,7 @@ export class DumpPosition {
     const { gtids } = this.#request;
     this.#isResendingInitialEvents = this.#hasFormatDescription && this.#position > MAGIC.length;
     const place = { file: this.#file, position: this.#position, gtids: gtids?.union(purged) };
-    return { ...this.#request, ...place, checksum: this.#checksumAlgorithm };
+    return { ...this.#request, ...place, checksum: this.#checksumAlgorithm, prefixChecksum: this.#prefixChecksum };
   }
 
   /** A client that asked for NONE expects checksums once a format description has announced them. */
@@ -66,7 +70,7 @@ export class DumpPosition {
     }
     if (type === EVENT.formatDescription) this.#hasFormatDescription = true;
     if (type === EVENT.rotate) this.#rotate(event);
-    else this.#moveTo(event.readUInt32LE(EVENT_POSITION_OFFSET));
+    else this.#pass(event);
     return true;
   }
 
@@ -74,6 +78,15 @@ export class DumpPosition {
     const hasChecksum = this.#checksumAlgorithm === 'CRC32';
     this.#file = event.toString('latin1', ROTATE_FILE_NAME_OFFSET, event.length - (hasChecksum ? CHECKSUM_BYTES : 0));
     this.#position = Number(event.readBigUInt64LE(HEADER_BYTES));
+    if (this.#prefixChecksum !== undefined && this.#position <= MAGIC.length)
+      this.#prefixChecksum = EMPTY_PREFIX.checksum;
+  }
+
+  #pass(event: Buffer): void {
+    const [position, checksum] = [this.#position, this.#prefixChecksum];
+    this.#moveTo(event.readUInt32LE(EVENT_POSITION_OFFSET));
+    if (checksum !== undefined && this.#position > position)
+      this.#prefixChecksum = extendPrefix({ position, checksum }, event).checksum;
   }
 
   /**

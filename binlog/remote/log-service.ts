@@ -70,9 +70,11 @@ export function addBinlogService(
   });
 }
 
-function dumpRequestOf({ position, hasGtids, gtids, checksum, onLag, ...rest }: binlogpb.DumpRequest): DumpRequest {
+function dumpRequestOf(request: binlogpb.DumpRequest): DumpRequest {
+  const { position, hasGtids, gtids, checksum, onLag, hasPrefixChecksum, prefixChecksum, ...rest } = request;
   return {
     ...rest,
+    prefixChecksum: hasPrefixChecksum ? prefixChecksum : undefined,
     position: Number(position),
     gtids: hasGtids ? GtidSet.fromBytes(gtids) : undefined,
     checksum: checksum === 'NONE' || checksum === 'CRC32' ? checksum : undefined,

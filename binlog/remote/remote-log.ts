@@ -208,7 +208,7 @@ export class RemoteLog implements BinaryLog {
   }
 
   async #dumpFrom(node: Node, request: DumpRequest, sent: DumpPosition, client: DumpClient): Promise<void> {
-    const { file, position, gtids, waits, checksum = '', heartbeatMs, onLag = 'move' } = request;
+    const { file, position, gtids, waits, checksum = '', heartbeatMs, onLag = 'move', prefixChecksum } = request;
     const stream = node.service.dump({
       file,
       position: BigInt(position),
@@ -218,6 +218,8 @@ export class RemoteLog implements BinaryLog {
       checksum,
       heartbeatMs: Math.floor(heartbeatMs),
       onLag,
+      hasPrefixChecksum: prefixChecksum !== undefined,
+      prefixChecksum: prefixChecksum ?? 0,
     });
     client.onDisconnect(() => stream.cancel());
     try {

@@ -1,7 +1,7 @@
 /** Validates a binlog dump request and determines the file and position at which it starts. */
 
 import { type GtidSet, sqlErrors } from '../../engine/index.ts';
-import type { DumpRequest } from '../../sql/index.ts';
+import { BINLOG_PREFIX_DIFFERS, type DumpRequest } from '../../sql/index.ts';
 import type { LogFiles } from '../files/log-files.ts';
 import { logName, logNumber } from '../files/log-names.ts';
 import { MAGIC } from '../format/event-types.ts';
@@ -33,6 +33,18 @@ export function resolveDumpStart(files: LogFiles, serverUuid: string, request: D
     );
   }
   return { file: file.number, position };
+}
+
+/** Throws SqlError 1236 if the client has other events before its position than these files. */
+export async function requireSamePrefix(files: LogFiles, request: DumpRequest): Promise<void> {
+  const { file, position, prefixChecksum } = request;
+  if (prefixChecksum === undefined) return;
+  const number = logNumber(file, files.name) ?? 0;
+  const own = await files.checksums.prefixUpTo(number, position);
+  if (own === undefined || (own.position === position && own.checksum === prefixChecksum)) return;
+  // Damage hides the checksum, but does not affect the events after it.
+  if (own.position < position && files.checksums.isDamaged(number)) return;
+  throw sqlErrors.sourceFatalErrorReadingBinlog(`${file} ${BINLOG_PREFIX_DIFFERS} before position ${position}`);
 }
 
 /** Refuses a client that has read beyond the point where an unsafe recovery forked the log. */

@@ -17,7 +17,7 @@ import { eventName } from '../format/event-names.ts';
 import { DamagedLog, readEvents } from '../format/event-reader.ts';
 import { EVENT_LENGTH_OFFSET, MAGIC } from '../format/event-types.ts';
 import { Dump } from './dump.ts';
-import { type DumpStart, resolveDumpStart } from './dump-start.ts';
+import { type DumpStart, requireSamePrefix, resolveDumpStart } from './dump-start.ts';
 import { eventInfo } from './event-lines.ts';
 import { behindLogError, stalledLogError } from './lag-errors.ts';
 import { type LagWatch, MAX_LAG_MS } from './lag-watch.ts';
@@ -139,15 +139,19 @@ export class ServedLog implements BinaryLog {
    */
   async #resolveDumpStart(request: DumpRequest): Promise<DumpStart> {
     const { files, serverUuid, catchUp } = this.#options;
+    const resolve = async (): Promise<DumpStart> => {
+      await requireSamePrefix(files, request);
+      return resolveDumpStart(files, serverUuid, request);
+    };
     if (request.waits) {
       try {
-        return resolveDumpStart(files, serverUuid, request);
+        return await resolve();
       } catch (error) {
         if (!(error instanceof SqlError)) throw error;
       }
     }
     await catchUp();
-    return resolveDumpStart(files, serverUuid, request);
+    return resolve();
   }
 }
 

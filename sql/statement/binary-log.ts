@@ -38,6 +38,11 @@ export interface DumpRequest {
   /** If empty, the dump starts at the first file, or at the position that `gtids` implies. */
   readonly file: string;
   readonly position: number;
+  /**
+   * The checksum of the file's events before `position`, for a client that has them and receives every later one. A copy of
+   * the binlog with other events refuses the dump with error 1236.
+   */
+  readonly prefixChecksum?: number | undefined;
   /** The GTIDs that the client already has, or undefined for a dump by position. */
   readonly gtids: GtidSet | undefined;
   /** Whether the dump waits for new events at the end of the binlog, instead of ending. */
@@ -103,5 +108,7 @@ export interface BinaryLog {
 export const BINLOG_HISTORY_LOST = 'history that the binlog needs was garbage collected';
 /** Part of the message of error 1598 from a binlog node that does not serve its files, because they may be wrong. */
 export const BINLOG_DIFFERS = 'differs between the binlog nodes';
+/** Part of the message of error 1236 for a wrong `DumpRequest.prefixChecksum`. */
+export const BINLOG_PREFIX_DIFFERS = 'differs from the copy that the client has read';
 /** Part of the message of error 1598 while the change feed does not advance. The cause follows it. */
 export const BINLOG_STALLED_TEXT = 'is waiting for';

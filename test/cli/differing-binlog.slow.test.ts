@@ -1,25 +1,14 @@
 /** Tests on three real nodes that a planted difference between their binlogs is reported and repaired. */
 
 import assert from 'node:assert/strict';
-import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { EVENT_LENGTH_OFFSET, readEvents, writeEventChecksum } from '../../binlog/index.ts';
 import type { Health } from '../../pd/index.ts';
+import { plantDifference } from '../binlog/planted-difference.ts';
 import { startCluster } from '../support/cluster-process.ts';
 import { untilReplicated } from '../support/cluster-view.ts';
 import { requireBinlogCheckPasses, requireIdenticalBinlogs, runCtl } from '../support/identical-binlogs.ts';
 import { eventually, query } from '../upgrade/followers.ts';
-
-/** Changes a word and the checksum of its event, so that the file is intact. Returns the position of that event. */
-async function plantDifference(path: string): Promise<number> {
-  const bytes = await readFile(path);
-  const { at } = [...readEvents(bytes)].find(({ body }) => body.includes('planted'))!;
-  bytes.write('PLANTED', bytes.indexOf('planted'));
-  writeEventChecksum(bytes.subarray(at, at + bytes.readUInt32LE(at + EVENT_LENGTH_OFFSET)));
-  await writeFile(path, bytes);
-  return at;
-}
 
 test('a node whose binlog differs says so in health and in a metric, and one command rebuilds it', async (t) => {
   const cluster = await startCluster({ nodes: 3 });
