@@ -48,7 +48,7 @@ import { periodsOf } from './periods.ts';
 import { adoptGtids, replayLog } from './replay.ts';
 import { type RestoreDestination, type RestoreJob, requireEmpty, restoreSnapshot } from './restore.ts';
 import { requireNoRestore, whilePinned } from './restore-pins.ts';
-import { planRestore } from './restore-plan.ts';
+import { planRestore, type RestorePlan } from './restore-plan.ts';
 import { deleteExpired, findExpired } from './retention.ts';
 import { RetentionClock } from './retention-clock.ts';
 import type { Scope } from './scope.ts';
@@ -76,6 +76,8 @@ const MAX_JOB_RECORDS = 100;
 type Writable<T> = { -readonly [K in keyof T]: T[K] };
 
 type BackupJobBody = (target: BackupTarget, record: Writable<BackupRecord>) => Promise<Manifest>;
+
+type RestoreBody = (job: RestoreJob, plan: RestorePlan) => Promise<void>;
 
 interface RestoreRun {
   readonly options: RestoreOptions;
@@ -244,7 +246,9 @@ export class BackupService implements Backups {
   }
 
   restoreObjects(options: ObjectRestoreOptions): Promise<BackupRecord> {
-    return this.#runRestore(options, options.objects, (job) => restoreObjects(job, options, this.#options.scratch));
+    return this.#runRestore(options, options.objects, (job, plan) =>
+      restoreObjects(job, plan, options, this.#options.scratch),
+    );
   }
 
   get #context(): RestoreDestination & BackupServiceOptions & Env {
@@ -252,11 +256,7 @@ export class BackupService implements Backups {
     return { ...this.#options, ...this.#options.env, clock: sql.context.env.clock, sql };
   }
 
-  #runRestore(
-    options: RestoreOptions,
-    scope: Scope,
-    restore: (job: RestoreJob) => Promise<void>,
-  ): Promise<BackupRecord> {
+  #runRestore(options: RestoreOptions, scope: Scope, restore: RestoreBody): Promise<BackupRecord> {
     const place = this.#context;
     return this.#runJob('restore', options, (target, record) =>
       withResource(place.sql.sessions.openInternal(RESTORE_LOCK.connectionId, NO_CLIENT), async (session) => {
@@ -275,10 +275,7 @@ export class BackupService implements Backups {
   }
 
   /** If the data of a backup turns out to be damaged, an earlier one may reach the same moment through the binlog. */
-  async #planAndRestore(
-    { options, scope, target, record }: RestoreRun,
-    restore: (job: RestoreJob) => Promise<void>,
-  ): Promise<Manifest> {
+  async #planAndRestore({ options, scope, target, record }: RestoreRun, restore: RestoreBody): Promise<Manifest> {
     const place = this.#context;
     const ownUuid = scope === undefined ? undefined : await serverUuid(place.storage, place.random);
     const request = { ...options, scope, ownUuid, pace: this.#paceOf(() => options.checkInterrupted()) };
@@ -290,15 +287,19 @@ export class BackupService implements Backups {
       place.logger.warn({ target: target.url }, message);
     };
     const report = (message: string): unknown => Object.assign(record, { message });
+    const wantsEnd = options.until === 'end' || (options.until === undefined && options.backupMs === undefined);
+    if (wantsEnd && (await this.#binlogShipper?.catchUp(target, () => options.checkInterrupted())) === false)
+      warn('the binlog backup is failing, so the target may lack the latest commits');
     for (let history = await readHistory(target); ; ) {
       report('checking the backup');
-      const { manifest, log, warnings } = await planRestore(target, history, request);
+      const plan = await planRestore(target, history, request);
+      const { manifest, log, warnings } = plan;
       report('');
       try {
-        await restore({ ...place, ...jobControlOf(options, record), target, manifest, log, warn, report });
+        await restore({ ...place, ...jobControlOf(options, record), target, manifest, log, warn, report }, plan);
       } catch (error) {
         if (!(error instanceof DamagedBackupError)) throw error;
-        history = withoutBackup(history, manifest, error.message);
+        history = withoutBackup(history, error.manifest, error.message);
         continue;
       }
       for (const message of warnings) warn(message);
@@ -316,7 +317,7 @@ export class BackupService implements Backups {
     const copiedMs = Math.min(takenMs - (manifest.clockSkewMs ?? 0), correctedMs);
     const newestMs = Math.max(copiedMs, log === undefined ? 0 : uploadedUpToWallTime(log.to));
     await this.#advanceTimestampOracle(newestMs + 1, warn);
-    await restoreSnapshot(job).catch(rethrowAsDamagedBackup);
+    await restoreSnapshot(job).catch(rethrowAsDamagedBackup(manifest));
     await recordRestore(job.storage, job.target, manifest.serverUuid);
     const adopted = manifest.log?.gtids ?? '';
     if (this.#options.binlog !== undefined && adopted !== '') await adoptGtids(sql, adopted);

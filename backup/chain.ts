@@ -52,8 +52,12 @@ export function logOf({ logs }: ServerHistory, backup: Manifest): StoredLog | un
   return logs.find(({ start }) => start === backup.log?.start);
 }
 
+export function comparePositions(left: LogPosition, right: LogPosition): number {
+  return (logNumber(left.file) ?? 0) - (logNumber(right.file) ?? 0) || left.position - right.position;
+}
+
 function isBefore(left: LogPosition, right: LogPosition): boolean {
-  return ((logNumber(left.file) ?? 0) - (logNumber(right.file) ?? 0) || left.position - right.position) < 0;
+  return comparePositions(left, right) < 0;
 }
 
 /** Throws BackupError only if the target cannot be listed. */

@@ -11,11 +11,20 @@ import { isBelow, rangeOf, rangesWithin } from './plan.ts';
 import { BackupError, type BackupTarget, type TargetReader, UnreadableFileError } from './target.ts';
 
 /** The data of a snapshot backup cannot be read. Nothing of it has become visible. */
-export class DamagedBackupError extends BackupError {}
+export class DamagedBackupError extends BackupError {
+  readonly manifest: Manifest;
 
-/** A handler for `catch` around the reading of a snapshot backup. */
-export function rethrowAsDamagedBackup(error: unknown): never {
-  throw error instanceof UnreadableFileError ? new DamagedBackupError(error.message) : error;
+  constructor(manifest: Manifest, message: string) {
+    super(message);
+    this.manifest = manifest;
+  }
+}
+
+/** Returns a handler for `catch` around the reading of a snapshot backup. */
+export function rethrowAsDamagedBackup(manifest: Manifest): (error: unknown) => never {
+  return (error) => {
+    throw error instanceof UnreadableFileError ? new DamagedBackupError(manifest, error.message) : error;
+  };
 }
 
 /**

@@ -1,15 +1,7 @@
 /** Reads the events of a backed-up binlog, from the position of a snapshot backup up to the recovery point. */
 
-import {
-  EVENT_LENGTH_OFFSET,
-  isGtidEvent,
-  MAGIC,
-  type ParsedEvent,
-  type ParsedGtidEvent,
-  readEvents,
-  readGtid,
-} from '../binlog/index.ts';
-import type { RestoreOptions } from '../sql/index.ts';
+import { EVENT_LENGTH_OFFSET, isGtidEvent, MAGIC, type ParsedEvent, readEvents, readGtid } from '../binlog/index.ts';
+import type { LogPosition, RestoreOptions } from '../sql/index.ts';
 import { requireFile } from './copied-file.ts';
 import { describeDamage, eventsOf, HEADER_READ_BYTES } from './log-events.ts';
 import { logFolder, type SettingsSnapshot, type UploadProgress } from './shipped-log.ts';
@@ -37,6 +29,22 @@ export interface LogToReplay {
   readonly systemTimeZone?: string | undefined;
 }
 
+/** Returns the part of the log between two transactions. A position that is given must be in one of its spans. */
+export function logBetween(log: LogToReplay, from: LogPosition | undefined, to: LogPosition | undefined): LogToReplay {
+  const indexOf = ({ file }: LogPosition): number => log.spans.findIndex((span) => span.file === file);
+  const spans = log.spans.slice(from && indexOf(from), to && indexOf(to) + 1).map(({ file, start, end }) => ({
+    file,
+    start: file === from?.file ? from.position : start,
+    end: file === to?.file ? to.position : end,
+  }));
+  return { ...log, spans };
+}
+
+/** Where a transaction begins. */
+export interface LoggedTransaction extends LogPosition {
+  readonly committedMs: number;
+}
+
 export interface LoggedEvent extends ParsedEvent {
   /** The whole event, with its header and checksum. */
   readonly bytes: Buffer;
@@ -52,7 +60,8 @@ function* splitIntoEvents(events: Buffer): Generator<LoggedEvent> {
 
 export class LogCursor {
   readonly #log: LogToReplay;
-  #currentGtid: ParsedGtidEvent | undefined;
+  /** The transaction of the last event. */
+  transaction: LoggedTransaction = { file: '', position: 0, committedMs: 0 };
 
   constructor(log: LogToReplay) {
     this.#log = log;
@@ -62,7 +71,7 @@ export class LogCursor {
   get reachedMs(): number {
     const { until, to } = this.#log;
     if (until === 'end') return to.reachedMs;
-    return 'timeMs' in until ? until.timeMs : (this.#currentGtid?.committedMicros ?? 0) / 1000;
+    return 'timeMs' in until ? until.timeMs : this.transaction.committedMs;
   }
 
   /** Throws BackupError if a file is missing or damaged. */
@@ -78,9 +87,16 @@ export class LogCursor {
           yield* splitIntoEvents(start.subarray(0, start.readUInt32LE(EVENT_LENGTH_OFFSET)));
           break;
         }
+        let position = begin;
         for await (const events of eventsOf(reader, begin, end, shown)) {
           for (const event of splitIntoEvents(events)) {
-            if (isGtidEvent(event.type)) this.#currentGtid = readGtid(event.type, event.body);
+            if (isGtidEvent(event.type))
+              this.transaction = {
+                file,
+                position,
+                committedMs: readGtid(event.type, event.body).committedMicros / 1000,
+              };
+            position += event.bytes.length;
             yield event;
           }
         }

@@ -13,6 +13,7 @@ import {
   type LogBackupStatus,
 } from '../sql/index.ts';
 import type { Storage } from '../tikv-lite/index.ts';
+import { BackupError } from './target.ts';
 
 /** The duration of the uploader's lease, after which another gateway takes over. */
 const LEASE_MS = 15_000;
@@ -66,22 +67,41 @@ export async function readCredentialUrl(storage: Storage): Promise<string | unde
   return value && Buffer.from(value).toString();
 }
 
-/** The binlog is retained from the file `keptFrom` on, if that is given. */
+export function secondTargetError({ target }: LogBackupTask): BackupError {
+  return new BackupError(
+    `the binlog is already backed up to another target, ${target}. To change the target, run STOP BACKUP LOGS first, which also ends the schedule`,
+  );
+}
+
+interface TaskChange {
+  /** The task that the caller has found. */
+  readonly replaces: LogBackupTask | undefined;
+  /** The URL with its parameters, if it has any. */
+  readonly access: string | undefined;
+  /** The binlog is retained from this file on. */
+  readonly keptFrom: string | undefined;
+}
+
+/** Throws BackupError if a concurrent statement has chosen another target. */
 export function writeLogBackupTask(
   storage: Storage,
-  order: LogBackupTask | undefined,
-  access?: string,
-  keptFrom?: string,
+  task: LogBackupTask,
+  { replaces, access, keptFrom }: TaskChange,
 ): Promise<void> {
-  return inTransaction(storage, (transaction) => {
-    if (order === undefined) {
-      transaction.delete(TARGET_KEY);
-      transaction.delete(SHIPPER_LEASE_KEY);
-      transaction.delete(BACKUP_SLOT_KEY);
-    } else transaction.put(TARGET_KEY, encode(order));
+  return inTransaction(storage, async (transaction) => {
+    const found = decode<LogBackupTask>(await transaction.get(TARGET_KEY));
+    if (found !== undefined && found.targetId !== replaces?.targetId && found.targetId !== task.targetId)
+      throw secondTargetError(found);
+    transaction.put(TARGET_KEY, encode(task));
     if (keptFrom !== undefined) transaction.put(BACKUP_SLOT_KEY, Buffer.from(keptFrom));
     if (access === undefined) transaction.delete(CREDENTIAL_URL_KEY);
     else transaction.put(CREDENTIAL_URL_KEY, Buffer.from(access));
+  });
+}
+
+export function deleteLogBackupTask(storage: Storage): Promise<void> {
+  return inTransaction(storage, (transaction) => {
+    for (const key of [TARGET_KEY, SHIPPER_LEASE_KEY, BACKUP_SLOT_KEY, CREDENTIAL_URL_KEY]) transaction.delete(key);
   });
 }
 

@@ -22,17 +22,19 @@ import { ChainMonitor } from './chain-monitor.ts';
 import { createMarker, readMarker } from './layout.ts';
 import {
   acquireShipperLease,
+  deleteLogBackupTask,
   type LogBackupTask,
   readCredentialUrl,
   readLastBackupMs,
   readLogBackupTask,
   readShipperRecord,
+  secondTargetError,
   writeLogBackupTask,
 } from './log-record.ts';
 import { BinlogResetError, LEASE_RENEW_MS, LogUpload, type LogUploadOptions } from './log-upload.ts';
 import { openTarget } from './open-target.ts';
 import type { RetentionClock } from './retention-clock.ts';
-import { withoutTemporaryCredentials } from './s3/s3-location.ts';
+import { isS3, s3LocationOf, withoutTemporaryCredentials } from './s3/s3-location.ts';
 import { ScheduledBackups } from './scheduled-backups.ts';
 import { BackupError, type BackupTarget } from './target.ts';
 import { type Claimant, claimTarget, OtherWriterError } from './writer-claim.ts';
@@ -98,27 +100,44 @@ export class LogShipper {
       throw new BackupError('backups cannot be scheduled before the upgrade is finished');
     const target = await openTarget(env, url, keyFile);
     const previous = await readLogBackupTask(storage);
-    const { id } = await createMarker(
-      target,
-      env.random,
-      previous?.target === target.url ? previous.targetId : undefined,
-    );
+    await this.#refuseSecondTarget(previous, target, url);
+    const { id } = await createMarker(target, env.random, previous?.targetId);
     await claimTarget(this.#options, target, { ...options, isContinuous: true });
     const continued = previous?.targetId === id ? previous : undefined;
     const keptFrom = isManaged && continued === undefined ? binlog.written.file : undefined;
     const sinceMs = physicalMsOf(await storage.currentTs());
-    const schedule = wanted === undefined ? continued?.schedule : { ...wanted, sinceMs };
+    const schedule = wanted === undefined ? previous?.schedule : { ...wanted, sinceMs };
     const order = { target: target.url, targetId: id, keyFile, sinceMs, schedule };
     const stored = withoutTemporaryCredentials(url);
+    const access = stored.includes('?') ? stored : undefined;
     this.#temporaryAccess = stored === url ? undefined : { sinceMs, url };
-    await writeLogBackupTask(storage, order, stored.includes('?') ? stored : undefined, keptFrom);
+    await writeLogBackupTask(storage, order, { access, keptFrom, replaces: previous });
     [this.#statusMessage, this.#isRefused, this.#statusBeforeFailure] = ['', false, undefined];
+  }
+
+  /** A cluster has one binlog backup, so another target would silently end the present one and its schedule. */
+  async #refuseSecondTarget(present: LogBackupTask | undefined, target: BackupTarget, url: string): Promise<void> {
+    if (present === undefined) return;
+    const { variables } = this.#options.env.host;
+    const endpointOf = (each: string): string | undefined =>
+      isS3(each) ? s3LocationOf(each, variables).endpoint : undefined;
+    const isSame =
+      present.target === target.url &&
+      (endpointOf(url) === endpointOf(await this.#urlOf(present)) ||
+        (await readMarker(target))?.id === present.targetId);
+    if (!isSame) throw secondTargetError(present);
+  }
+
+  /** If the binlog is backed up to `target`, waits for the upload of all earlier commits. Returns false if that fails. */
+  async catchUp(target: BackupTarget, checkInterrupted: () => void): Promise<boolean> {
+    const task = await readLogBackupTask(this.#options.storage);
+    return task === undefined || task.targetId !== (await readMarker(target))?.id || this.#drain(checkInterrupted);
   }
 
   /** See `Backups.stopLog`. */
   async end(checkInterrupted?: () => void): Promise<boolean> {
     const isComplete = await this.#drain(checkInterrupted);
-    await writeLogBackupTask(this.#options.storage, undefined);
+    await deleteLogBackupTask(this.#options.storage);
     return isComplete;
   }
 

@@ -18,10 +18,20 @@ export interface RestoreRequest extends Omit<ServerChoice, 'url' | 'warn'>, Pick
   pace(): Promise<void> | undefined;
 }
 
-export interface RestorePlan {
+/** A backup, and the verified binlog after it. */
+export interface PlannedChain {
   readonly manifest: Manifest;
   readonly log: LogToReplay | undefined;
+  /** The last moment that the chain restores. */
+  readonly untilMs: number;
+  /** The error for a restore of a later moment, if the target has lost what came next. */
+  readonly refusal?: BackupError | undefined;
+}
+
+export interface RestorePlan extends PlannedChain {
   readonly warnings: readonly string[];
+  /** Present if no moment was given: the earlier chains, newest first, each up to the next backup. They are read on demand. */
+  readonly earlier?: AsyncIterable<PlannedChain> | undefined;
 }
 
 /** Throws BackupError if the target cannot restore exactly what was asked for. */
@@ -35,6 +45,10 @@ export function planRestore(
 
 function wantedTimeMs(until: RestorePoint | undefined): number | undefined {
   return typeof until === 'object' && 'timeMs' in until ? until.timeMs : undefined;
+}
+
+function wantedGtid(until: RestorePoint | undefined): string | undefined {
+  return typeof until === 'object' && 'gtid' in until ? until.gtid : undefined;
 }
 
 function contains({ log }: Manifest, gtidText: string): boolean {
@@ -83,20 +97,20 @@ class RestorePlanner {
   }
 
   /** Returns the newest unusable backup after this time that the restore might have used. */
-  #skippedAfter(afterMs: number): UnusableBackup | undefined {
+  #skippedAfter(afterMs: number, latestMs = this.#latestMs): UnusableBackup | undefined {
     return this.#history.unusable.findLast(
       ({ timeMs, scope, serverUuid = this.#server.serverUuid }) =>
         timeMs > afterMs &&
-        timeMs <= this.#latestMs &&
+        timeMs <= latestMs &&
         serverUuid === this.#server.serverUuid &&
         covers(scope, this.#request.scope),
     );
   }
 
   async plan(): Promise<RestorePlan> {
-    const { until, scope } = this.#request;
+    const { until, backupMs, scope } = this.#request;
     const all = this.#server.backups.filter((backup) => covers(backup.scope, scope));
-    const gtid = typeof until === 'object' && 'gtid' in until ? until.gtid : undefined;
+    const gtid = wantedGtid(until);
     const earlier = all.filter(
       (backup) => backup.timeMs <= this.#latestMs && (gtid === undefined || !contains(backup, gtid)),
     );
@@ -106,7 +120,45 @@ class RestorePlanner {
         this.#skippedAfter(0)?.fault ??
           `the oldest backup in ${this.#target.url} was taken at ${timeText(all[0]?.timeMs ?? 0)}, which is after the requested restore point: choose a later point`,
       );
-    if (until === undefined) return this.#planSnapshot(newest);
+    if (until !== undefined) return this.#planReplay(earlier, newest, until);
+    if (backupMs !== undefined) return this.#planSnapshot(newest);
+    return { ...(await this.#planEverything(newest)), earlier: this.#earlierChains(earlier) };
+  }
+
+  /** Plans the restore of all that the target has: the newest backup, and the binlog if there is one after it. */
+  async #planEverything(newest: Manifest): Promise<RestorePlan> {
+    const server = this.#server;
+    const hasLog = logOf(server, newest) !== undefined;
+    const left = gapAfterLog(server, newest);
+    if (!hasLog && left !== undefined && server.logs.some(({ start }) => BigInt(start) > BigInt(newest.ts)))
+      throw this.#gapError(newest, { untilMs: newest.timeMs }, left);
+    const plan = hasLog ? await this.#planReplay([newest], newest, 'end') : this.#planSnapshot(newest);
+    const partial = server.backups.findLast(({ timeMs }) => timeMs > plan.untilMs);
+    if (partial?.scope !== undefined && this.#request.scope === undefined)
+      this.#warnings.push(
+        `the partial backup of ${timeText(partial.timeMs)} is newer than what was restored: RESTORE ${scopeText(partial.scope)} reads it`,
+      );
+    return plan;
+  }
+
+  async *#earlierChains(backups: readonly Manifest[]): AsyncGenerator<PlannedChain> {
+    const { ignoresUnlogged, pace } = this.#request;
+    for (let at = backups.length - 2; at >= 0; at--) {
+      const [manifest, following] = backups.slice(at, at + 2) as [Manifest, Manifest];
+      const next = following.log?.start === manifest.log?.start ? following : undefined;
+      const options = { next, isThorough: true, ignoresUnlogged, pace };
+      const chain = await followChain(this.#target, this.#server, manifest, options);
+      const { untilMs } = chain;
+      const skipped = this.#skippedAfter(untilMs, following.timeMs);
+      const lost: Gap | undefined = skipped && { kind: 'missing', reason: faultText(skipped) };
+      const gap = chain.gap === undefined || chain.gap.kind === 'no-binlog' ? lost : chain.gap;
+      const log = await this.#logToReplay(manifest, chain, { timeMs: untilMs });
+      yield { manifest, log, untilMs, refusal: gap && this.#gapError(manifest, chain, gap) };
+    }
+  }
+
+  async #planReplay(earlier: readonly Manifest[], newest: Manifest, until: RestorePoint): Promise<RestorePlan> {
+    const gtid = wantedGtid(until);
     const [manifest, chain] =
       gtid === undefined ? [newest, await this.#reach(newest, until)] : await this.#findGtid(earlier, gtid);
     const skipped = this.#skippedAfter(manifest.timeMs);
@@ -122,7 +174,8 @@ class RestorePlanner {
       if (gap?.kind === 'unlogged' || later === true)
         this.#warnings.push('the changes that were made without the binlog after the backup are missing');
     }
-    return { manifest, log: await this.#logToReplay(manifest, chain, until), warnings: this.#warnings };
+    const log = await this.#logToReplay(manifest, chain, until);
+    return { manifest, log, untilMs: chain.untilMs, warnings: this.#warnings };
   }
 
   #planSnapshot(manifest: Manifest): RestorePlan {
@@ -138,12 +191,7 @@ class RestorePlanner {
       this.#warnings.push(
         `the backup of ${timeText(unfinished)} is incomplete, so that of ${timeText(manifest.timeMs)} was used`,
       );
-    const reachedMs = logOf(this.#server, manifest)?.progress?.reachedMs ?? 0;
-    if (this.#request.backupMs === undefined && reachedMs > manifest.timeMs)
-      this.#warnings.push(
-        `only the backup of ${timeText(manifest.timeMs)} was restored, although the binlog backup continues until ${timeText(reachedMs)}. For the commits in between, restore again with --until end or RESTORED_TS = 'end'`,
-      );
-    return { manifest, log: undefined, warnings: this.#warnings };
+    return { manifest, log: undefined, untilMs: manifest.timeMs, warnings: this.#warnings };
   }
 
   #follow(backup: Manifest, until: RestorePoint): Promise<Chain> {
@@ -195,7 +243,7 @@ class RestorePlanner {
     return found;
   }
 
-  #gapError(backup: Manifest, { untilMs }: Chain, { kind, reason }: Gap): BackupError {
+  #gapError(backup: Manifest, { untilMs }: Pick<Chain, 'untilMs'>, { kind, reason }: Gap): BackupError {
     const { url } = this.#target;
     if (kind === 'no-binlog')
       return new BackupError(
@@ -203,8 +251,10 @@ class RestorePlanner {
       );
     const remedy =
       kind === 'unlogged' ? ' --ignore-unlogged or IGNORE_UNLOGGED = 1 restores without those changes.' : '';
+    const choice =
+      this.#request.until === undefined ? ' To restore that moment, give its TSO to --until or RESTORED_TS.' : '';
     return new BackupError(
-      `${reason}. The last moment before this gap that can be restored is ${momentText(untilMs)}, and later ones need a newer backup.${remedy} Nothing was restored`,
+      `${reason}. The last moment before this gap that can be restored is ${momentText(untilMs)}, and later ones need a newer backup.${choice}${remedy} Nothing was restored`,
     );
   }
 

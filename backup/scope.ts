@@ -16,10 +16,11 @@ export function isSameScope(left: Scope, right: Scope): boolean {
   return covers(left, right) && covers(right, left);
 }
 
+export function objectText({ database, table }: ObjectName): string {
+  return (table === undefined ? [database] : [database, table]).map(quoteIdentifier).join('.');
+}
+
 /** Formats the objects as in a BACKUP statement: `TABLE d.t, d.u`. */
 export function scopeText(objects: readonly ObjectName[]): string {
-  const names = objects.map(({ database, table }) =>
-    (table === undefined ? [database] : [database, table]).map(quoteIdentifier).join('.'),
-  );
-  return `${objects[0]?.table === undefined ? 'DATABASE' : 'TABLE'} ${names.join(', ')}`;
+  return `${objects[0]?.table === undefined ? 'DATABASE' : 'TABLE'} ${objects.map(objectText).join(', ')}`;
 }

@@ -118,7 +118,7 @@ export async function readRestoredFrom(storage: Storage): Promise<RestoredFrom |
 
 function otherServerError({ url }: BackupTarget, owner: string): OtherWriterError {
   return new OtherWriterError(
-    `${url} belongs to another server (${owner}). To get its data back, first run shoal restore with --until end on an empty server. Otherwise choose another target, or add --take-over or TAKE_OVER = 1, which restores nothing`,
+    `${url} belongs to another server (${owner}). To get its data back, first run shoal restore on an empty server. Otherwise choose another target, or add --take-over or TAKE_OVER = 1, which restores nothing`,
   );
 }
 

@@ -97,7 +97,7 @@ export function addBackupCommands(program: Command): void {
     .argument('[target]', 'a directory on the server, or s3://BUCKET/FOLDER; omit it to list recent backups')
     .addOption(databaseOption('back up'))
     .addOption(tableOption('back up'))
-    .option('--log', 'also back up the binlog continuously, which `restore --until` needs')
+    .option('--log', 'also back up the binlog continuously, so that later commits can be restored')
     .option('--incremental', 'write only the changes since the newest backup in the target')
     .addOption(scheduleOption('--every', 'back up the binlog continuously, and the data at this interval, such as 6h'))
     .addOption(
@@ -133,8 +133,11 @@ export function addBackupCommands(program: Command): void {
     .addOption(databaseOption('restore'))
     .addOption(tableOption('restore'))
     .option('--as <name>', 'the new name of the one database or table')
-    .option('--backup-time <moment>', 'use the newest backup up to this time or TSO, instead of the newest of all')
-    .option('--until <moment>', "replay the binlog up to a time ('2026-03-01 12:00:00'), a TSO, a GTID, or 'end'")
+    .option(
+      '--backup-time <moment>',
+      "restore the last backup up to a time, a TSO or 'newest', without the binlog unless --until is given",
+    )
+    .option('--until <moment>', "replay the binlog only up to a time ('2026-03-01 12:00:00'), a TSO, a GTID, or 'end'")
     .option('--server <uuid>', 'use the backups of this server, if several have written the target')
     .option('--ignore-unlogged', 'replay the binlog although data was changed without it, and lose those changes')
     .addOption(

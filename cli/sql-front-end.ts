@@ -244,7 +244,9 @@ export async function openSqlFrontEnd(assembly: Assembly, options: SqlFrontEndOp
     host: settings.host,
     port: settings['sql-port'],
     socketPath: socketPathOf(config),
-    version: sql.context.version,
+    get version() {
+      return sql.context.version;
+    },
     maxConnections: sockets.mysql,
     connectTimeoutMs: CONNECT_TIMEOUT_MS,
     proxyProtocol: proxyProtocolOf(config),

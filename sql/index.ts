@@ -174,6 +174,7 @@ export { parseSqlMode, sqlModeFromNumber, sqlModeNumber } from './session/variab
 export { requireVariable } from './session/variables/variable-definition.ts';
 export { abandonsTransaction } from './statement/abandoned-transaction.ts';
 export type {
+  BackupContents,
   BackupGapKind,
   BackupOptions,
   BackupRecord,

@@ -5,8 +5,8 @@
  * happened. Foreign keys add nothing, because the binlog has the rows that cascades change.
  */
 
-import { EVENT, type QueryEvent, readQuery } from '../../binlog/index.ts';
-import { parse, type TableName } from '../../parser/index.ts';
+import { EVENT, type ParsedEvent, readQuery } from '../../binlog/index.ts';
+import { parse, type Statement, type TableName } from '../../parser/index.ts';
 import { type ObjectName, parseSqlMode, sqlModeFromNumber } from '../../sql/index.ts';
 import { LogCursor, type LogToReplay } from '../log-cursor.ts';
 
@@ -25,9 +25,21 @@ export function qualified({ schema, name }: TableName, database: string): Qualif
   return { database: schema?.name ?? database, table: name.name };
 }
 
-/** Throws SqlError. */
-function tableMovesOf({ text, sqlMode, database }: QueryEvent): readonly TableMove[] {
-  const statement = parse(text, { sqlMode: parseSqlMode(sqlModeFromNumber(sqlMode)) });
+interface ParsedStatement {
+  readonly statement: Statement;
+  /** The default database. */
+  readonly database: string;
+}
+
+/** Parses the event if it is a statement whose text matches `words`. Throws SqlError. */
+export function loggedStatementOf({ type, body, flags }: ParsedEvent, words: RegExp): ParsedStatement | undefined {
+  if (type !== EVENT.query) return undefined;
+  const { text, sqlMode, database } = readQuery(body, flags);
+  if (!words.test(text) || /^(GRANT|REVOKE|(CREATE|ALTER) USER) /i.test(text)) return undefined;
+  return { statement: parse(text, { sqlMode: parseSqlMode(sqlModeFromNumber(sqlMode)) }), database };
+}
+
+function tableMovesOf({ statement, database }: ParsedStatement): readonly TableMove[] {
   const move = (from: TableName, to: TableName): TableMove => ({
     from: qualified(from, database),
     to: qualified(to, database),
@@ -65,11 +77,10 @@ export class NeededTables {
   ): Promise<NeededTables> {
     const cursor = new LogCursor(log);
     const moves = new Map<string, TableMove>();
-    for await (const { type, body, flags } of cursor.events()) {
+    for await (const event of cursor.events()) {
       await pace();
-      const event = type === EVENT.query ? readQuery(body, flags) : undefined;
-      if (event === undefined || !/^(?!GRANT ).*(rename|exchange)/is.test(event.text)) continue;
-      for (const move of tableMovesOf(event)) moves.set(JSON.stringify(move), move);
+      const logged = loggedStatementOf(event, /rename|exchange/i);
+      for (const move of logged === undefined ? [] : tableMovesOf(logged)) moves.set(JSON.stringify(move), move);
     }
     return new NeededTables(wanted, [...moves.values()].reverse());
   }

@@ -19,7 +19,7 @@ import {
   withTablePrefix,
 } from '../../engine/index.ts';
 import { dataRanges, pagesOf, type RestoredTableMapping } from '../../sql/index.ts';
-import type { Storage } from '../../tikv-lite/index.ts';
+import type { Reader } from '../../tikv-lite/index.ts';
 import { pairsInKeyRanges, rethrowAsDamagedBackup } from '../copied-file.ts';
 import type { Manifest } from '../layout.ts';
 import { rangeOf } from '../plan.ts';
@@ -60,17 +60,15 @@ export function backupSource(target: BackupTarget, manifest: Manifest, options: 
           }
           done++;
         })
-        .catch(rethrowAsDamagedBackup);
+        .catch(rethrowAsDamagedBackup(manifest));
     },
   };
 }
 
-/** Nothing may write to the storage any more. */
-export function storageSource(storage: Storage, { pace }: SourceOptions): PairSource {
+export function snapshotSource(snapshot: Reader, { pace }: SourceOptions): PairSource {
   return {
     boundaries: [],
     read: async (ranges, take) => {
-      const snapshot = storage.snapshot(await storage.currentTs());
       for (const range of ranges) {
         for await (const page of pagesOf(snapshot.scan(range, {}), KV_PAIRS_PER_PAGE)) {
           await take(page);

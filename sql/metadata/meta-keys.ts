@@ -35,6 +35,8 @@ export const schemaVersionKey: Key = stringKey('SchemaVersionKey');
 export const accountsVersionKey = 'mshoal:accounts-version' as Key;
 /** A counter of the changes that `leased-settings.ts` has announced. */
 export const settingsVersionKey = 'mshoal:settings-version' as Key;
+/** The MySQL version that the database announces. */
+export const mysqlVersionKey = 'mshoal:mysql-version' as Key;
 export const databasesRange: KeyRange = prefixRange(hashPrefix('DBs'));
 
 /** TiDB writes these when it first starts on a cluster, beginning with the last two. Shoal never writes them. */

@@ -45,13 +45,16 @@ export type TargetOptions = Pick<BackupOptions, 'target' | 'keyFile' | 'checkInt
 
 export interface RestoreOptions
   extends Pick<BackupOptions, 'target' | 'keyFile' | 'concurrency' | 'connectionId' | 'checkInterrupted'> {
-  /** How far the binlog is replayed after the snapshot, or undefined for no replay. A GTID is inclusive. */
+  /**
+   * How far the binlog is replayed after the snapshot. A GTID is inclusive. If neither this nor `backupMs` is given,
+   * everything that the target has is restored, and a named object that was dropped is restored as it was before.
+   */
   readonly until?:
     | { readonly timeMs: number; readonly isTso?: boolean }
     | { readonly gtid: string }
     | 'end'
     | undefined;
-  /** Selects the newest backup up to this time, instead of the newest of all. */
+  /** Selects the newest backup up to this time, instead of the newest of all. Without `until`, no binlog is replayed. */
   readonly backupMs?: number | undefined;
   /** Selects among the servers that have written the target. */
   readonly serverUuid?: string | undefined;
@@ -80,8 +83,8 @@ export interface BackupContents {
 export interface ObjectRestoreOptions extends RestoreOptions {
   /** The objects to restore, under their names in the backup. */
   readonly objects: readonly ObjectName[];
-  /** Creates the objects in the cluster. The contents are valid only during the call. */
-  create(contents: BackupContents): Promise<void>;
+  /** Creates the objects in the cluster. `contents` has an entry for each of them, which is valid only during the call. */
+  create(contents: readonly BackupContents[]): Promise<void>;
 }
 
 /** A backup or restore that is running, or has finished since the server started. */
@@ -181,7 +184,7 @@ export interface Backups {
   readonly records: readonly BackupRecord[];
   /**
    * Starts continuous binlog backup to `target`, on whichever server of the cluster can reach it. The setting survives
-   * restarts. Without `schedule`, the present one continues if the target is the same.
+   * restarts. Without `schedule`, the present one continues. Rejects if the binlog is backed up to another target.
    */
   shipLog(target: string, keyFile?: string, schedule?: BackupSchedule, options?: LogBackupOptions): Promise<void>;
   /** Returns the periods that the target can restore, by server and then by time. */

@@ -150,7 +150,7 @@ test('a point-in-time restore replays FLASHBACK, and a restored cluster starts w
   await run(old, 'TRUNCATE d.t', 'FLASHBACK TABLE d.t');
   await untilShipped(old);
   await using early = await openBackedServer(disk, NEW);
-  await run(early, "RESTORE DATABASE * FROM 'local:///backup'");
+  await run(early, "RESTORE DATABASE * FROM 'local:///backup' BACKUP_TS = 'newest'");
   assert.match(await refusal(early, 'FLASHBACK DATABASE d'), /^1105 /);
   await using late = await openBackedServer(disk, NEW);
   await run(late, "RESTORE DATABASE * FROM 'local:///backup' RESTORED_TS = 'end'", 'INSERT INTO d.t (v) VALUES (3)');

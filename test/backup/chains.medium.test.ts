@@ -78,14 +78,6 @@ test('a purge while the binlog backup is stopped is a gap, which everything name
   assert.deepEqual(await fresh.rows(IDS), ['1']);
 });
 
-test('a restore without a restore point warns that the binlog backup has more', async (context) => {
-  const { source, fresh } = await open(context, "BACKUP LOGS TO '/b'", FULL, insert(1));
-  await untilShipped(source);
-  await run(fresh, "RESTORE DATABASE * FROM '/b'");
-  assert.match((await fresh.rows('SHOW WARNINGS')).join(), /binlog backup continues until .* --until end/);
-  assert.deepEqual(await fresh.rows(IDS), []);
-});
-
 test('a server can return to a target after it has used many others', async (context) => {
   const { source, fresh } = await open(context, FULL);
   for (let day = 0; day <= MAX_OWN_CLAIMS; day++) await run(source, `BACKUP DATABASE * TO '/day${day}'`);
@@ -117,7 +109,7 @@ test('each kind of unlogged change ends the chain, and harmless ones do not', as
     ['CREATE USER anna'],
     ['CREATE PROCEDURE d.p() DO 1'],
     ['TRUNCATE d.u'],
-    ["RESTORE TABLE d.t AS copy FROM '/b'"],
+    ["RESTORE TABLE d.t AS copy FROM '/b' BACKUP_TS = 'newest'"],
     ["XA START 'x'", insert(2), "XA END 'x'", "XA PREPARE 'x'", "XA COMMIT 'x'"],
   ];
   for (const statements of changes) await run(source, 'DO SLEEP(0.01)', ...statements, FULL);
@@ -196,7 +188,10 @@ test('a damaged backup is skipped only if the binlog leads to the same moment, a
   data[data.length >> 1]! ^= 1;
   await disk.replaceFile(`/b/copies/${third}/000001.data`, data);
   await disk.remove('/b/shoal-backup.json');
-  assert.match(await refusal(fresh, "RESTORE DATABASE * FROM '/b'"), /000001.data is damaged.*BACKUP_TS/);
+  assert.match(
+    await refusal(fresh, "RESTORE DATABASE * FROM '/b' BACKUP_TS = 'newest'"),
+    /000001.data is damaged.*BACKUP_TS/,
+  );
   await run(fresh, TO_END);
   assert.match((await fresh.rows('SHOW WARNINGS')).join(), /an older backup was used/);
   assert.deepEqual(await fresh.rows(IDS), ['1', '2', '3']);

@@ -24,7 +24,7 @@ test('the encrypted backups of version 0.4.0 are verified and restored', async (
   await server.sql.query(`RESTORE DATABASE * FROM '${target}' RESTORED_TS = 'end' ENCRYPTION_KEYFILE = '${keyFile}'`);
   assert.deepEqual(await server.rows('SELECT v FROM d.t ORDER BY id'), ['full', 'incremental', 'binlog']);
   const from = `FROM '${target}' ENCRYPTION_KEYFILE = '${keyFile}'`;
-  await server.sql.query(`RESTORE TABLE d.t AS copied ${from}`);
+  await server.sql.query(`RESTORE TABLE d.t AS copied ${from} BACKUP_TS = 'newest'`);
   assert.deepEqual(await server.rows('SELECT v FROM d.copied ORDER BY id'), ['full', 'incremental']);
   await server.sql.query(`RESTORE DATABASE d AS replayed ${from} RESTORED_TS = 'end'`);
   assert.deepEqual(await server.rows('SELECT v FROM replayed.t ORDER BY id'), ['full', 'incremental', 'binlog']);

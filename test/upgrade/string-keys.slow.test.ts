@@ -99,7 +99,9 @@ test('a backup of 0.18.0 and its binlog are restored with their keys and their d
   const connection = await connect(server);
   const valuesOf = async (sql: string): Promise<string> => String(await rowsOf(connection, sql));
   await connection.query("RESTORE DATABASE * FROM ? RESTORED_TS = 'end'", [`local://${directory}`]);
-  await connection.query('RESTORE TABLE places.by_hash AS hashed FROM ?', [`local://${directory}`]);
+  await connection.query("RESTORE TABLE places.by_hash AS hashed FROM ? BACKUP_TS = 'newest'", [
+    `local://${directory}`,
+  ]);
   assert.equal(await valuesOf("SELECT id FROM twins.tags WHERE name = 'rome' ORDER BY id"), '3,4');
   assert.equal(await valuesOf("SELECT COUNT(*) FROM twins.late WHERE name = 'a'"), '2');
   for (const table of ['places.by_primary', 'places.by_global', 'places.hashed']) {
@@ -109,7 +111,7 @@ test('a backup of 0.18.0 and its binlog are restored with their keys and their d
     assert.equal(await valuesOf(`SELECT id FROM ${table} WHERE name = 'paris'`), '1');
   }
   await connection.query('BACKUP DATABASE places TO ?', [`local://${directory}`]);
-  await connection.query('RESTORE DATABASE places AS again FROM ?', [`local://${directory}`]);
+  await connection.query("RESTORE DATABASE places AS again FROM ? BACKUP_TS = 'newest'", [`local://${directory}`]);
   assert.equal(await valuesOf('CHECK TABLE again.hashed'), 'again.hashed,check,status,OK');
   assert.equal(await valuesOf("SELECT id FROM again.by_unique WHERE name = 'paris'"), '1');
   await connection.end();

@@ -30,6 +30,7 @@ import {
   databasesRange,
   discardedRanges,
   endedJobs,
+  mysqlVersionKey,
   nextGlobalIdKey,
   oldestVersionKey,
   parseSchemaKey,
@@ -66,6 +67,7 @@ const INTERNAL_KEY_PREFIX = 'mshoal:';
 const RESTORED_INTERNAL_PREFIXES = [
   'mshoal:account:',
   'mshoal:binding:',
+  mysqlVersionKey,
   'mshoal:resource:records',
   'mshoal:variable:',
 ] as const;
@@ -251,6 +253,7 @@ async function putBinlogSettings(transaction: Transaction, restored: BinlogSetti
 export const persistedSettingKeyRanges: readonly KeyRange[] = [
   prefixRange(keyOf('mshoal:variable:')),
   { start: binlogSettingsKey, end: nextKey(binlogSettingsKey) },
+  { start: mysqlVersionKey, end: nextKey(mysqlVersionKey) },
 ];
 
 /** Replaces the persistent settings with `pairs`, which must hold all keys of `persistedSettingKeyRanges`. */

@@ -202,8 +202,7 @@ export async function runBackup(
       );
       const concurrency = numberOption(options, 'concurrency', 1, MAX_CONCURRENCY);
       const until = await restorePointOf(session, options);
-      const backupTs = options.get('backup_ts');
-      const backupMs = backupTs === undefined ? undefined : (await timestampOption(session, String(backupTs))).timeMs;
+      const backupMs = await backupTimeOf(session, options);
       const warn = (message: string): void =>
         session.state.warn({ level: 'Warning', errno: sqlErrors.recoveredDifferently(message).errno, message });
       const serverUuid = options.get('server_uuid')?.toString();
@@ -280,6 +279,13 @@ async function restorePointOf(session: Session, options: Options): Promise<Resto
   if (time === undefined) return undefined;
   if (String(time).toLowerCase() === 'end') return 'end';
   return timestampOption(session, String(time));
+}
+
+/** Parses BACKUP_TS, which is 'newest', a time in the session's time zone, or a TSO. */
+async function backupTimeOf(session: Session, options: Options): Promise<number | undefined> {
+  const text = options.get('backup_ts')?.toString();
+  if (text === undefined) return undefined;
+  return text.toLowerCase() === 'newest' ? Number.POSITIVE_INFINITY : (await timestampOption(session, text)).timeMs;
 }
 
 /** Parses a time in the session's time zone, or a TSO. */

@@ -35,7 +35,7 @@ import type { PlanOffload } from '../state/plan-offload.ts';
 import type { ServerContext, ServerServices } from '../state/server-context.ts';
 import type { StatementPlanner } from '../state/statement-planner.ts';
 import { XaTransactions } from '../state/xa-transactions.ts';
-import { announcedVersion, type MysqlVersion, serverVersion } from '../variables/announced-version.ts';
+import { AnnouncedVersion, type MysqlVersion } from '../variables/announced-version.ts';
 import { applyGlobal } from '../variables/global-value.ts';
 import { PersistedVariables } from '../variables/persisted-variables.ts';
 import { GlobalVariables } from '../variables/variable-store.ts';
@@ -112,11 +112,10 @@ export async function openServerContext(
   const { settings, userLocks } = coordination;
   const address = addressOf(options);
   const uuid = await serverUuid(storage, env.random);
-  const version = serverVersion(options.version, await announcedVersion(storage, options.mysqlVersion));
+  const announcedVersion = await AnnouncedVersion.open(storage, options.version, options.mysqlVersion);
   const directory = options.variables['datadir'] === undefined ? undefined : String(options.variables['datadir']);
   const fixed = new Map<string, Datum>([
-    ['version', version],
-    ['innodb_version', version.replace(/-.*/, '')],
+    ...announcedVersion.variables,
     ['version_comment', 'Shoal'],
     ['system_time_zone', options.systemTimeZone],
     ['server_uuid', uuid],
@@ -142,7 +141,7 @@ export async function openServerContext(
     isShared: coordination.isShared,
   });
   resources.setConcurrencyLimit(globals.number('innodb_thread_concurrency'));
-  const logs = new ServerLogs({ env, globals, status, version, directory });
+  const logs = new ServerLogs({ env, globals, status, version: announcedVersion.text, directory });
   const accounts = await AccountStore.open(storage, settings);
   const deadlocks = new DeadlockLog({
     env,
@@ -217,7 +216,10 @@ export async function openServerContext(
     gtidClaims: new GtidClaims(storage, coordination.features, binlog),
     openDecoder: options.openDecoder,
     replicas,
-    version,
+    announcedVersion,
+    get version() {
+      return announcedVersion.text;
+    },
   };
   options.memoryBudget?.trackStatementUsage(context.memory);
   return context;

@@ -34,6 +34,7 @@ import type { LocalChannels } from '../replication/channels/channel-status.ts';
 import type { GtidClaims } from '../replication/gtid-claims.ts';
 import type { ReplicaList } from '../replication/replica-list.ts';
 import type { ResourceControl } from '../resource-groups/resource-control.ts';
+import type { AnnouncedVersion } from '../variables/announced-version.ts';
 import type { PersistedVariables } from '../variables/persisted-variables.ts';
 import type { GlobalVariables } from '../variables/variable-store.ts';
 import type { ColumnarStatus } from './columnar-status.ts';
@@ -135,5 +136,7 @@ export interface ServerContext extends Required<ServerServices> {
   /** The replication channels that run here. It is set after the context is built, if this server can be a replica. */
   channels?: LocalChannels | undefined;
   /** VERSION(). */
+  readonly announcedVersion: AnnouncedVersion;
+  /** The text of `announcedVersion`. */
   readonly version: string;
 }

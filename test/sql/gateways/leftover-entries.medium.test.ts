@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { copyTables, storageSource } from '../../../backup/partial/table-copy.ts';
+import { copyTables, snapshotSource } from '../../../backup/partial/table-copy.ts';
 import { defined, keyOf, prefixRange, SeededRandom } from '../../../base/index.ts';
 import { hasLeftovers, tableIdOfKey, tableRange } from '../../../engine/index.ts';
 import { scanAll, scanLatest } from '../../../sql/metadata/range-scans.ts';
@@ -149,7 +149,11 @@ test('copies of a table leave out its hidden entries', async (t) => {
     const from = defined(new BackedUpSchema(pairs.flat()).databases.get('d')?.tables.get('member'), 'the table');
     let lastId = 9000;
     const to = withNewPhysicalIds(from, lastId, () => ++lastId);
-    const source = storageSource(storage, { concurrency: 1, progress: () => undefined, pace: () => undefined });
+    const source = snapshotSource(storage.snapshot(await storage.currentTs()), {
+      concurrency: 1,
+      progress: () => undefined,
+      pace: () => undefined,
+    });
     await copyTables(source, { storage }, [{ from, to }]);
     assert.equal((await scanLatest(storage, tableRange(to.id))).length, 30);
   };

@@ -4,7 +4,7 @@
  * that `UnfinishedChanges` deletes their rows if this process dies.
  */
 
-import { defined, reportIfBug } from '../../../../base/index.ts';
+import { defined, memoized, reportIfBug } from '../../../../base/index.ts';
 import { type DatabaseInfo, sqlErrors, stableTableId, type TableInfo, tableRanges } from '../../../../engine/index.ts';
 import { quoteIdentifier } from '../../../../parser/index.ts';
 import { readStoredValues } from '../../../coordination/ids/stored-counter.ts';
@@ -38,6 +38,8 @@ export interface RestoredItem {
 
 /** An item with its definitions. `copies` has each of `selection.tables` with its new ids. */
 interface RestoreItem extends RestoredItem {
+  readonly contents: BackupContents;
+  readonly backup: BackedUpSchema;
   readonly selection: SelectedObjects;
   readonly copies: readonly TableInfo[];
 }
@@ -94,12 +96,15 @@ export class ObjectRestore {
     }
   }
 
-  async run(contents: BackupContents): Promise<void> {
+  /** `allContents` has an entry for each item. */
+  async run(allContents: readonly BackupContents[]): Promise<void> {
     const { catalog } = this.#context;
-    const backup = new BackedUpSchema(contents.definitions);
-    const found = this.#items.map((item) => {
+    const schemas = new Map<BackupContents, BackedUpSchema>();
+    const found = this.#items.map((item, at) => {
+      const contents = defined(allContents[at], 'each item has contents');
+      const backup = memoized(schemas, contents, () => new BackedUpSchema(contents.definitions));
       const selection = selectObjectsByName(backup.databases, item.from);
-      if (selection !== undefined) return { ...item, selection };
+      if (selection !== undefined) return { ...item, contents, backup, selection };
       const remedy = 'check the name, or choose another time with BACKUP_TS or RESTORED_TS';
       throw sqlErrors.restoreFailed(`${nameText(item.from)} is not in ${contents.description}: ${remedy}`);
     });
@@ -112,7 +117,7 @@ export class ObjectRestore {
     await catalog
       .changeSchema(async (schema) => {
         const items = place(() => schema.allocateId());
-        await this.#addAllToSchema(schema, backup, items);
+        await this.#addAllToSchema(schema, items);
         throw new DryRunRollback();
       })
       .catch((error: unknown) => {
@@ -127,8 +132,8 @@ export class ObjectRestore {
           const ids: number[] = [];
           return { items: place(() => beginTableCopy(schema, owner, ids)), ids };
         });
-        const rows = await this.#copyRows(contents, items);
-        await this.#publishRestoredObjects(backup, items, ids);
+        const rows = await this.#copyRows(items);
+        await this.#publishRestoredObjects(items, ids);
         for (const [id, count] of rows) catalog.statistics.add(id, count);
       } catch (error) {
         // This discards the copies only if they are still unfinished, so it is safe after a commit of unknown outcome.
@@ -139,12 +144,18 @@ export class ObjectRestore {
     });
   }
 
-  async #copyRows(contents: BackupContents, items: readonly RestoreItem[]): Promise<ReadonlyMap<number, number>> {
-    const copies = items.flatMap(({ selection, copies }) =>
-      selection.tables.flatMap((from, at) => (from.view === undefined ? { from, to: copies[at] as TableInfo } : [])),
+  async #copyRows(items: readonly RestoreItem[]): Promise<ReadonlyMap<number, number>> {
+    const copies = items.flatMap(({ contents, selection, copies }) =>
+      selection.tables.flatMap((from, at) =>
+        from.view === undefined ? { contents, from, to: copies[at] as TableInfo } : [],
+      ),
     );
     try {
-      return await contents.copy(copies);
+      const counts = new Map<number, number>();
+      for (const contents of new Set(copies.map((copy) => copy.contents)))
+        for (const [id, count] of await contents.copy(copies.filter((copy) => copy.contents === contents)))
+          counts.set(id, count);
+      return counts;
     } catch (error) {
       // Discarded ranges would keep their space until garbage collection.
       const ranges = copies.flatMap(({ to }) => tableRanges(to));
@@ -153,11 +164,7 @@ export class ObjectRestore {
     }
   }
 
-  async #publishRestoredObjects(
-    backup: BackedUpSchema,
-    items: readonly RestoreItem[],
-    ids: readonly number[],
-  ): Promise<void> {
+  async #publishRestoredObjects(items: readonly RestoreItem[], ids: readonly number[]): Promise<void> {
     const { catalog, statement } = this.#context;
     const { warnings } = await catalog.locks.serverLocks.runDdl(serverLockWaitOf(statement), () =>
       changeSchema(this.#context, async (schema) => {
@@ -167,17 +174,13 @@ export class ObjectRestore {
             'this gateway lost contact with the cluster, which discarded the rows: try again',
           );
         for (const id of ids) endTableCopy(schema, id);
-        return this.#addAllToSchema(schema, backup, items);
+        return this.#addAllToSchema(schema, items);
       }),
     );
     for (const warning of warnings) reportAsWarning(statement, warning);
   }
 
-  async #addAllToSchema(
-    schema: SchemaEdit,
-    backup: BackedUpSchema,
-    items: readonly RestoreItem[],
-  ): Promise<SchemaObjectRecovery> {
+  async #addAllToSchema(schema: SchemaEdit, items: readonly RestoreItem[]): Promise<SchemaObjectRecovery> {
     this.#requireFreeNames(schema.snapshot);
     const allCopies = items.flatMap(({ copies }) => copies);
     await checkTablesSupported(this.#context.catalog, allCopies);
@@ -185,7 +188,7 @@ export class ObjectRestore {
     const databases: DatabaseInfo[] = [];
     const tables: TableInfo[] = [];
     for (const item of items) {
-      const { to, selection, copies } = item;
+      const { to, backup, selection, copies } = item;
       let database = schema.databases().get(to.database)?.info;
       if (database === undefined) {
         requirePrivilege(this.#context, 'CREATE', to.database);
