@@ -30,7 +30,7 @@ const RESTORE_CHANNEL_NAME = 'RESTORE';
  * commit is not among the events is discarded with a warning.
  */
 export async function applyLog(server: ServerContext, sessions: SqlSessionFactory, log: BinlogToApply): Promise<void> {
-  const { storage, binlog } = server;
+  const { storage } = server;
   const { decoder, filter = NO_FILTER, checkInterrupted, warn } = log;
   const progress = { file: '', position: 0, gtids: '', epoch: String(await storage.currentTs()), version: '' };
   const queue = new ChunkQueue();
@@ -42,7 +42,8 @@ export async function applyLog(server: ServerContext, sessions: SqlSessionFactor
     input: { queue, decoder },
     until: undefined,
     ignoredServerIds: [],
-    executed: (await binlog?.status())?.executed ?? GtidSet.empty,
+    // The server may have executed these GTIDs before it was emptied. The binlog then gives the transactions new ones.
+    executed: GtidSet.empty,
   });
   await inTransaction(storage, async (transaction) => putProgress(transaction, RESTORE_CHANNEL_NAME, progress));
   const task = new Task(server.env, { priority: 'low' });
