@@ -1,14 +1,14 @@
 /**
- * Runs BACKUP and RESTORE for the SQL layer, one job at a time on each server, and keeps a history of the recent jobs.
+ * Runs BACKUP and RESTORE for the SQL layer, one job at a time on each server.
  */
 
 import {
   DAY_MS,
+  defined,
   type Env,
   type Logger,
   messageOf,
   physicalMsOf,
-  reportIfBug,
   Task,
   type Ts,
   withCleanup,
@@ -38,8 +38,9 @@ import {
 import { TransactionError } from '../tikv-lite/index.ts';
 import { DamagedBackupError, rethrowAsDamagedBackup } from './copied-file.ts';
 import { historyOf, readHistory, wholeBackupsOf, withoutBackup } from './history.ts';
+import { type Job, JobHistory } from './job-history.ts';
 import { createMarker, type Manifest, requireMarker } from './layout.ts';
-import { readLastBackupMs, readLogBackupTask, writeLastBackupMs } from './log-record.ts';
+import { readLogBackupTask, writeLastBackupMs } from './log-record.ts';
 import { LogShipper } from './log-shipper.ts';
 import { openTarget, refuseForeignEndpoint } from './open-target.ts';
 import { restoreObjects } from './partial/restore-objects.ts';
@@ -60,7 +61,7 @@ import type { JobControl } from './worker-pool.ts';
 import { claimTarget, readRestoredFrom, recordRestore } from './writer-claim.ts';
 
 export interface BackupServiceOptions
-  extends Pick<BackupSource, 'storage' | 'cluster' | 'binlog' | 'garbage' | 'version'> {
+  extends Pick<BackupSource, 'storage' | 'cluster' | 'binlog' | 'garbage' | 'version' | 'maxFileBytes'> {
   readonly env: Env;
   readonly logger: Logger;
   /** Where a point-in-time restore of single databases or tables replays the binlog. */
@@ -71,26 +72,22 @@ export interface BackupServiceOptions
 
 const CONCURRENCY = 4;
 const COMPRESSION_LEVEL = 1;
-const MAX_JOB_RECORDS = 100;
 
-type Writable<T> = { -readonly [K in keyof T]: T[K] };
-
-type BackupJobBody = (target: BackupTarget, record: Writable<BackupRecord>) => Promise<Manifest>;
-
+type BackupJobBody = (target: BackupTarget, job: Job) => Promise<Pick<Manifest, 'ts' | 'bytes'>>;
 type RestoreBody = (job: RestoreJob, plan: RestorePlan) => Promise<void>;
 
 interface RestoreRun {
   readonly options: RestoreOptions;
   readonly scope: Scope;
   readonly target: BackupTarget;
-  readonly record: Writable<BackupRecord>;
+  readonly job: Job;
 }
 
-function jobControlOf(options: BackupOptions | RestoreOptions, record: Writable<BackupRecord>): JobControl {
+function jobControlOf(options: BackupOptions | RestoreOptions, job: Job): JobControl {
   return {
     concurrency: options.concurrency ?? CONCURRENCY,
     checkInterrupted: () => options.checkInterrupted(),
-    progress: (bytes, share) => Object.assign(record, { bytes, progress: share }),
+    progress: (bytes, share) => job.update({ bytes, progress: share }),
   };
 }
 
@@ -102,10 +99,8 @@ function toBackupError(error: unknown): unknown {
 
 export class BackupService implements Backups {
   readonly #options: BackupServiceOptions;
-  readonly #jobRecords: Writable<BackupRecord>[] = [];
   readonly #retentionClock: RetentionClock;
-  #lastBackupMs: number | undefined;
-  #loading: Promise<void> | undefined;
+  #history: JobHistory | undefined;
   #sql: SqlLayer | undefined;
   #binlogShipper: LogShipper | undefined;
 
@@ -117,24 +112,39 @@ export class BackupService implements Backups {
   /** Connects the service to the SQL layer, which is created after it. No statement runs before this call. */
   attachSqlLayer(sql: SqlLayer): void {
     this.#sql = sql;
-    const { binlog, storage } = this.#options;
+    const { binlog } = this.#options;
     const retentionClock = this.#retentionClock;
     this.#binlogShipper = binlog && new LogShipper({ ...this.#options, binlog, sql, retentionClock, backups: this });
-    this.#loading = readLastBackupMs(storage).then((ms) => {
-      this.#lastBackupMs ??= ms;
-    }, reportIfBug);
+    this.#history = new JobHistory(sql);
+  }
+
+  get #jobs(): JobHistory {
+    return defined(this.#history, 'the SQL layer is attached');
   }
 
   get lastBackupMs(): number | undefined {
-    return Math.max(this.#lastBackupMs ?? 0, this.shipped?.lastBackupMs ?? 0) || undefined;
+    return Math.max(this.#jobs.lastBackupMs ?? 0, this.shipped?.lastBackupMs ?? 0) || undefined;
   }
 
-  get records(): readonly BackupRecord[] {
-    return this.#jobRecords;
+  jobs(): Promise<readonly BackupRecord[]> {
+    return this.#jobs.list().catch((error: unknown) => Promise.reject(toBackupError(error)));
+  }
+
+  get unsharedJobs(): readonly BackupRecord[] {
+    return this.#history?.unshared ?? [];
+  }
+
+  get hasLastBackupFailed(): boolean {
+    return this.#jobs.hasLastBackupFailed;
+  }
+
+  async recordFailure(request: Pick<BackupOptions, 'target' | 'connectionId'>, message: string): Promise<void> {
+    const job = this.#jobs.begin({ ...request, kind: 'backup' });
+    await this.#jobs.end(job, { state: 'Failed', message });
   }
 
   backUp(options: BackupOptions): Promise<BackupRecord> {
-    return this.#runJob('backup', options, async (target, record) => {
+    return this.#runJob('backup', options, async (target, job) => {
       const { env, storage } = this.#options;
       const compressionLevel = await this.#compressionLevelOf(options);
       const task = await readLogBackupTask(storage);
@@ -149,17 +159,16 @@ export class BackupService implements Backups {
           serverUuid: await serverUuid(storage, env.random),
           restoredFrom: (await readRestoredFrom(storage))?.serverUuid,
         };
-        const manifest = await takeBackup(source, target, {
+        const taken = await takeBackup(source, target, {
+          lock,
           scope: options.objects,
           sinceMs: options.sinceMs,
           compressionLevel,
-          ...jobControlOf(options, record),
+          ...jobControlOf(options, job),
           maxBytesPerSecond: options.maxBytesPerSecond ?? Number.POSITIVE_INFINITY,
         });
-        if (manifest.scope !== undefined) return manifest;
-        await writeLastBackupMs(storage, manifest.timeMs);
-        this.#lastBackupMs = manifest.timeMs;
-        return manifest;
+        if (options.objects === undefined) await writeLastBackupMs(storage, taken.timeMs);
+        return { ts: taken.ts, bytes: taken.addedBytes };
       } finally {
         await lock.release();
       }
@@ -221,6 +230,7 @@ export class BackupService implements Backups {
     retentionMs,
     isDryRun,
     checkInterrupted,
+    confirm,
   }: PurgeOptions): Promise<readonly string[]> {
     const { env, storage } = this.#options;
     const target = await openTarget(env, url, keyFile);
@@ -230,9 +240,11 @@ export class BackupService implements Backups {
     const lock = isDryRun ? undefined : await target.lock();
     try {
       const items = await findExpired(target, await serverUuid(storage, env.random), cutoffMs);
-      const check = (): Promise<void> => {
+      const check = async (): Promise<void> => {
         checkInterrupted();
-        return requireNoRestore(target, this.#context.clock.nowMs());
+        await confirm?.();
+        await lock?.confirm();
+        await requireNoRestore(target, this.#context.clock.nowMs());
       };
       if (!isDryRun) await deleteExpired(target, items, check);
       return items.map(({ name }) => name);
@@ -258,7 +270,7 @@ export class BackupService implements Backups {
 
   #runRestore(options: RestoreOptions, scope: Scope, restore: RestoreBody): Promise<BackupRecord> {
     const place = this.#context;
-    return this.#runJob('restore', options, (target, record) =>
+    return this.#runJob('restore', options, (target, job) =>
       withResource(place.sql.sessions.openInternal(RESTORE_LOCK.connectionId, NO_CLIENT), async (session) => {
         // The lock is cluster-wide, because a concurrent restore on another gateway would delete the rows that this one
         // writes.
@@ -268,14 +280,14 @@ export class BackupService implements Backups {
         await requireMarker(target);
         if (scope === undefined) await requireEmpty(place);
         return whilePinned({ ...place, clusterClock: place.clock }, target, () =>
-          this.#planAndRestore({ options, scope, target, record }, restore),
+          this.#planAndRestore({ options, scope, target, job }, restore),
         );
       }),
     );
   }
 
   /** If the data of a backup turns out to be damaged, an earlier one may reach the same moment through the binlog. */
-  async #planAndRestore({ options, scope, target, record }: RestoreRun, restore: RestoreBody): Promise<Manifest> {
+  async #planAndRestore({ options, scope, target, job }: RestoreRun, restore: RestoreBody): Promise<Manifest> {
     const place = this.#context;
     const ownUuid = scope === undefined ? undefined : await serverUuid(place.storage, place.random);
     const request = { ...options, scope, ownUuid, pace: this.#paceOf(() => options.checkInterrupted()) };
@@ -286,7 +298,7 @@ export class BackupService implements Backups {
       options.warn?.(message);
       place.logger.warn({ target: target.url }, message);
     };
-    const report = (message: string): unknown => Object.assign(record, { message });
+    const report = (message: string): void => job.update({ message });
     const wantsEnd = options.until === 'end' || (options.until === undefined && options.backupMs === undefined);
     if (wantsEnd && (await this.#binlogShipper?.catchUp(target, () => options.checkInterrupted())) === false)
       warn('the binlog backup is failing, so the target may lack the latest commits');
@@ -296,7 +308,7 @@ export class BackupService implements Backups {
       const { manifest, log, warnings } = plan;
       report('');
       try {
-        await restore({ ...place, ...jobControlOf(options, record), target, manifest, log, warn, report }, plan);
+        await restore({ ...place, ...jobControlOf(options, job), target, manifest, log, warn, report }, plan);
       } catch (error) {
         if (!(error instanceof DamagedBackupError)) throw error;
         history = withoutBackup(history, error.manifest, error.message);
@@ -352,37 +364,23 @@ export class BackupService implements Backups {
     { target: url, keyFile, connectionId }: BackupOptions | RestoreOptions,
     work: BackupJobBody,
   ): Promise<BackupRecord> {
-    const { env } = this.#options;
-    const { clock } = env;
-    const target = await openTarget(env, url, keyFile);
-    const other = this.#jobRecords.find(({ state }) => state === 'Running');
-    if (other !== undefined)
-      throw new BackupError(
-        `a ${other.kind} with ${other.target} is already running on this server: wait until it ends`,
-      );
-    const record: Writable<BackupRecord> = {
-      kind,
-      target: target.url,
-      state: 'Running',
-      progress: 0,
-      bytes: 0,
-      ts: 0n,
-      startedMs: clock.nowMs(),
-      finishedMs: undefined,
-      connectionId,
-      message: '',
-    };
-    this.#jobRecords.unshift(record);
-    this.#jobRecords.splice(MAX_JOB_RECORDS);
+    const jobs = this.#jobs;
+    const job = jobs.begin({ kind, target: url, connectionId });
     try {
-      const { ts, bytes } = await work(target, record);
-      return Object.assign(record, { state: 'Completed', progress: 1, ts: BigInt(ts), bytes });
+      const other = jobs.runningBefore(job);
+      if (other !== undefined)
+        throw new BackupError(
+          `a ${other.kind} with ${other.target} is already running on this server: wait until it ends`,
+        );
+      const target = await openTarget(this.#options.env, url, keyFile);
+      job.update({ target: target.url });
+      await jobs.publish();
+      const { ts, bytes } = await work(target, job);
+      return await jobs.end(job, { state: 'Completed', progress: 1, ts: BigInt(ts), bytes });
     } catch (error) {
       const failure = toBackupError(error);
-      Object.assign(record, { state: 'Failed', message: messageOf(failure) });
+      await jobs.end(job, { state: 'Failed', message: messageOf(failure) });
       throw failure;
-    } finally {
-      record.finishedMs = clock.nowMs();
     }
   }
 
@@ -415,6 +413,6 @@ export class BackupService implements Backups {
 
   async close(): Promise<void> {
     await this.#binlogShipper?.close();
-    await this.#loading;
+    await this.#history?.close();
   }
 }

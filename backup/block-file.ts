@@ -81,7 +81,7 @@ async function uncompressedContents(header: Buffer, contents: Buffer): Promise<B
 
 export class BlockWriter {
   readonly #compressionLevel: number;
-  readonly #writer: TargetWriter;
+  readonly #writer: Pick<TargetWriter, 'append' | 'commit'>;
   readonly #name: string;
   readonly #baseBackupBlocks: BaseBackupBlocks | undefined;
   readonly #blocks: IndexedBlock[] = [];
@@ -95,11 +95,20 @@ export class BlockWriter {
   #checksum = 0;
 
   /** `name` is that of the file in the target. A block that `base` has unchanged is referenced instead of written again. */
-  constructor(writer: TargetWriter, name: string, base: BaseBackupBlocks | undefined, compressionLevel = 0) {
+  constructor(
+    writer: Pick<TargetWriter, 'append' | 'commit'>,
+    name: string,
+    base: BaseBackupBlocks | undefined,
+    compressionLevel = 0,
+  ) {
     this.#compressionLevel = compressionLevel;
     this.#writer = writer;
     this.#name = name;
     this.#baseBackupBlocks = base;
+  }
+
+  get writtenBytes(): number {
+    return this.#writtenBytes;
   }
 
   /** Returns the number of bytes added since the last call. */

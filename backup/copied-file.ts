@@ -43,14 +43,15 @@ export async function* blocksOf(
 
 /**
  * Yields the pairs of a file that are inside `ranges`, which are disjoint and in key order. It reads only the blocks that
- * can contain them, unless the block index is damaged or the backup is too old to have one.
+ * can contain them, unless the block index is damaged or the backup is too old to have one. `share` is the fraction
+ * of those blocks that has been read, or 0 without an index.
  */
 export async function* pairsInKeyRanges(
   target: BackupTarget,
   manifest: Manifest,
   file: BackupDataFile,
   ranges: readonly KeyRange[],
-): AsyncGenerator<readonly KvPair[]> {
+): AsyncGenerator<{ readonly pairs: readonly KvPair[]; readonly share: number }> {
   const wanted = rangesWithin(rangeOf(file), ranges);
   if (wanted.length === 0) return;
   const name = `${folderOf(manifest)}/${file.file}`;
@@ -62,11 +63,13 @@ export async function* pairsInKeyRanges(
     return rangesWithin(keys, wanted).length > 0;
   });
   const blocks = overlapping === undefined ? blocksOf(target, manifest, file) : readGivenBlocks(target, overlapping);
+  let count = 0;
   for await (const block of blocks) {
-    yield pairsOf(block).filter(({ key }) => {
+    const pairs = pairsOf(block).filter(({ key }) => {
       const range = wanted[partitionPoint(0, wanted.length, (at) => isBelow(wanted[at] as KeyRange, key))];
       return range !== undefined && range.start <= key;
     });
+    yield { pairs, share: overlapping === undefined ? 0 : ++count / overlapping.length };
   }
 }
 

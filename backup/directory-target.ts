@@ -13,7 +13,7 @@ import {
   withResource,
 } from '../base/index.ts';
 import { type LeaseEnv, LeaseLock, lockedError } from './lease-lock.ts';
-import { BackupError, type BackupTarget, type TargetReader, type TargetWriter } from './target.ts';
+import { BackupError, type BackupTarget, type TargetLock, type TargetReader, type TargetWriter } from './target.ts';
 
 const PARTIAL_SUFFIX = '.part';
 /** A backup fails rather than leave less free space than this. */
@@ -202,14 +202,14 @@ export class DirectoryTarget implements BackupTarget {
    * Processes of one machine exclude each other by a lock file, and machines by a lease. A process that follows a crashed one on the same
    * machine therefore takes over its lease at once.
    */
-  async lock(): Promise<{ release(): Promise<void> }> {
+  async lock(): Promise<TargetLock> {
     const machine = this.#env.host.processSpaceId?.();
     const local = await this.#withBackupErrors(async () =>
       this.#disk.lock(await this.#makeFolderOf(`LOCK.${machine ?? 'local'}.pid`)),
     );
     try {
       const lease = await LeaseLock.take(this.#env, this, machine);
-      return { release: () => withCleanup(lease.release(), () => local.release()) };
+      return { confirm: () => lease.confirm(), release: () => withCleanup(lease.release(), () => local.release()) };
     } catch (error) {
       await local.release();
       throw error;

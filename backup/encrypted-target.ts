@@ -6,7 +6,14 @@
 import { type BackupKey, type FileCipher, OVERHEAD_BYTES } from './backup-key.ts';
 import { ChunkedFiles } from './chunked-file.ts';
 import { type BackupMarkerFile, decodeRecord, ENCRYPTED_FORMAT, encodeRecord, FORMAT, MARKER_FILE } from './layout.ts';
-import { BackupError, type BackupTarget, type TargetReader, type TargetWriter, UnreadableFileError } from './target.ts';
+import {
+  BackupError,
+  type BackupTarget,
+  type TargetLock,
+  type TargetReader,
+  type TargetWriter,
+  UnreadableFileError,
+} from './target.ts';
 
 /** Files are encrypted in segments of this size, so that a part can be read without the rest. */
 const SEGMENT_BYTES = 256 << 10;
@@ -255,7 +262,7 @@ export class EncryptedTarget implements BackupTarget {
     return this.#underlyingTarget.removeFiles(names);
   }
 
-  lock(): Promise<{ release(): Promise<void> }> {
+  lock(): Promise<TargetLock> {
     return this.#underlyingTarget.lock();
   }
 }

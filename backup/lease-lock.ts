@@ -8,7 +8,7 @@
  */
 
 import { type Env, pause, randomHex, reportIfBug, type TimerHandle } from '../base/index.ts';
-import { BackupError, type BackupTarget } from './target.ts';
+import { BackupError, type BackupTarget, ignoreBackupError, type TargetLock } from './target.ts';
 
 export type LeaseEnv = Pick<Env, 'clock' | 'timers' | 'random'>;
 type LeaseFiles = Pick<BackupTarget, 'url' | 'list' | 'get' | 'put' | 'remove'>;
@@ -25,7 +25,7 @@ export function lockedError(url: string, holder: string): BackupError {
   return new BackupError(`another process is writing a backup to ${url} (${holder}): wait until it ends`);
 }
 
-export class LeaseLock {
+export class LeaseLock implements TargetLock {
   readonly #env: LeaseEnv;
   readonly #files: LeaseFiles;
   readonly #name: string;
@@ -58,7 +58,13 @@ export class LeaseLock {
     return lock;
   }
 
-  /** Throws BackupError if another process has taken the lock over meanwhile. */
+  async confirm(): Promise<void> {
+    const renewal = this.#pendingRenewal.then(() => this.#renewUnlessLost());
+    this.#pendingRenewal = renewal.catch(ignoreBackupError);
+    await renewal;
+    if (this.#isLost) throw lockedError(this.#files.url, 'it has taken over the lock');
+  }
+
   async release(): Promise<void> {
     this.#timer?.cancel();
     this.#timer = undefined;
@@ -104,18 +110,18 @@ export class LeaseLock {
 
   #renewLater(): void {
     this.#timer = this.#env.timers.after(RENEW_MS, () => {
-      this.#pendingRenewal = this.#renew();
+      this.#pendingRenewal = this.#pendingRenewal.then(() => this.#renew());
     });
   }
 
+  async #renewUnlessLost(): Promise<void> {
+    this.#isLost ||= !(await this.#leaseFileExists());
+    if (!this.#isLost) await this.#writeLeaseFile();
+  }
+
   async #renew(): Promise<void> {
-    try {
-      if (await this.#leaseFileExists()) await this.#writeLeaseFile();
-      else this.#isLost = true;
-    } catch (error) {
-      // The target is unreachable. The backup's own writes will report that.
-      if (!(error instanceof BackupError)) throw error;
-    }
+    // If the target is unreachable, the backup's own writes will report that.
+    await this.#renewUnlessLost().catch(ignoreBackupError);
     if (this.#timer !== undefined && !this.#isLost) this.#renewLater();
   }
 }

@@ -1,9 +1,10 @@
-/** Judges the continuous binlog backup by its records in the store, so that any process can report on it. */
+/** Judges the backups by their records in the store, so that every process reports the same. */
 
 import { physicalMsOf } from '../base/index.ts';
 import { type Problem, problem } from '../pd/index.ts';
 import { BACKUP_GAP_TEXTS } from '../sql/index.ts';
 import type { Storage } from '../tikv-lite/index.ts';
+import { hasLastBackupFailed } from './job-records.ts';
 import { readLogBackupTask, readShipperRecord } from './log-record.ts';
 
 /** The same limit as that of the alert `ShoalBackupLogBehind`. */
@@ -12,6 +13,29 @@ const MAX_LAG_MS = 300_000;
 const TAKEOVER_MS = 10_000;
 /** A scheduled backup is late if it has not ended after half an interval, or after this time if that is longer. */
 const MIN_BACKUP_GRACE_MS = 3_600_000;
+
+export interface BackupHealth {
+  readonly problems: readonly Problem[];
+  /** Until an upgrade is finished, no job is stored, and each gateway reports its own last backup instead. */
+  readonly hasStoredJobs: boolean;
+}
+
+export const UNKNOWN_BACKUP_HEALTH: BackupHealth = { problems: [], hasStoredJobs: false };
+
+/** Throws TransactionError. */
+export async function backupHealth(storage: Storage): Promise<BackupHealth> {
+  const [hasFailed, problems] = await Promise.all([hasLastBackupFailed(storage), logBackupProblems(storage)]);
+  const failed = hasFailed === true ? [problem('backup-failing', 'The last backup has failed')] : [];
+  return { problems: [...failed, ...problems], hasStoredJobs: hasFailed !== undefined };
+}
+
+/** Adds the problems of backups to those that the members report, whose metrics may lag behind the store. */
+export function withBackupProblems(
+  { problems, hasStoredJobs }: BackupHealth,
+  reported: readonly Problem[],
+): readonly Problem[] {
+  return [...problems, ...reported.filter(({ condition }) => !hasStoredJobs || condition !== 'backup-failing')];
+}
 
 /** The messages do not name the target, which only backup administrators may see. Throws TransactionError. */
 export async function logBackupProblems(storage: Storage): Promise<readonly Problem[]> {

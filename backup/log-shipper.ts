@@ -279,6 +279,7 @@ export class LogShipper {
       target,
       access,
       serverUuid: gaps.serverUuid,
+      isCurrent: async () => (await readLogBackupTask(storage))?.sinceMs === order.sinceMs,
     });
     this.#scheduledBackups.poll(physicalMsOf(await storage.currentTs()), lastUnlogged?.last);
   }

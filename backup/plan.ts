@@ -7,6 +7,10 @@ import type { PlannedRange } from './layout.ts';
 /** The target size of a data file. Small regions share a file. */
 const TARGET_FILE_BYTES = 128 << 20;
 
+export function dataFileName(index: number): string {
+  return `${String(index + 1).padStart(6, '0')}.data`;
+}
+
 export function rangeOf({ start, end }: PlannedRange): KeyRange {
   return end === '' ? { start: keyFromHex(start) } : { start: keyFromHex(start), end: keyFromHex(end) };
 }
@@ -52,7 +56,7 @@ export function planRanges(regions: readonly Pick<RegionStatus, 'keys' | 'statis
     bytes += statistics.approximateBytes;
   }
   return starts.map((start, i) => ({
-    file: `${String(i + 1).padStart(6, '0')}.data`,
+    file: dataFileName(i),
     start: keyToHex(start),
     end: keyToHex(starts[i + 1]),
   }));

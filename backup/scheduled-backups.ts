@@ -35,6 +35,8 @@ export interface ScheduledBackupsOptions {
   readonly serverUuid: string;
   readonly clock: Clock;
   readonly monitor: ChainMonitor;
+  /** Reads from the store whether the schedule is still in force. */
+  isCurrent(): Promise<boolean>;
 }
 
 export class ScheduledBackups {
@@ -106,7 +108,11 @@ export class ScheduledBackups {
       await this.#readBackups();
     }
     this.#step = 'retention';
-    if (retentionMs !== undefined) await backups.purge({ ...job, retentionMs, isDryRun: false });
+    // The operator may have stopped the schedule or extended its retention since this round began.
+    const confirm = async (): Promise<void> => {
+      if (!(await this.#options.isCurrent())) throw new BackupError('the backup schedule has changed');
+    };
+    if (retentionMs !== undefined) await backups.purge({ ...job, retentionMs, isDryRun: false, confirm });
     this.failure = undefined;
   }
 

@@ -3,21 +3,10 @@
  * timestamp.
  *
  * An interrupted backup is resumed by the next one, with the same timestamp and without rewriting finished files, as
- * long as that snapshot has not been garbage collected.
+ * long as that snapshot has not been garbage collected. An incremental backup then adds the commits since that timestamp.
  */
 
-import {
-  type Clock,
-  type KeyRange,
-  MIN_KEY,
-  pause,
-  physicalMsOf,
-  reportIfBug,
-  Task,
-  type Timers,
-  type Ts,
-  withResource,
-} from '../base/index.ts';
+import { type Clock, type KeyRange, MIN_KEY, physicalMsOf, type Random, type Timers, type Ts } from '../base/index.ts';
 import { PdError } from '../pd/index.ts';
 import {
   type BinaryLog,
@@ -33,11 +22,12 @@ import {
   MAX_SKEW_MS,
   rangesOfObjects,
   relayRange,
+  type SqlLayer,
 } from '../sql/index.ts';
-import { type ClusterView, PACKED_PAIRS, type Snapshot, type Storage, TransactionError } from '../tikv-lite/index.ts';
-import { BlockReader, BlockWriter } from './block-file.ts';
-import { type FileIndex, readBaseBackupBlocks, readIndex, writeIndex } from './block-index.ts';
+import { type ClusterView, type Storage, TransactionError } from '../tikv-lite/index.ts';
+import { DataFiles } from './data-files.ts';
 import { historyOf, readHistory, type TargetHistory } from './history.ts';
+import { jobRecordsRange } from './job-records.ts';
 import {
   type BackupDataFile,
   type BackupLogPosition,
@@ -52,15 +42,14 @@ import {
   manifestName,
   PADDED_BOUNDS_FORMAT,
   PARTIAL_BACKUP_FORMAT,
-  type PlannedRange,
   planName,
   readRecord,
 } from './layout.ts';
 import { secretRange } from './log-record.ts';
-import { planRanges, rangeOf, rangesWithin, rangesWithout } from './plan.ts';
+import { planRanges, rangesWithin, rangesWithout } from './plan.ts';
 import { isSameScope, type Scope, scopeText } from './scope.ts';
-import { BackupError, type BackupTarget, ignoreBackupError } from './target.ts';
-import { type JobControl, WorkerPool } from './worker-pool.ts';
+import { BackupError, type BackupTarget, ignoreBackupError, type TargetLock } from './target.ts';
+import type { JobControl } from './worker-pool.ts';
 
 /** Prevents garbage collection of the versions that a snapshot reads. */
 export interface GcHold {
@@ -78,6 +67,10 @@ export interface GcHold {
 export interface BackupSource {
   readonly clock: Clock;
   readonly timers: Timers;
+  readonly random: Random;
+  readonly sql: SqlLayer;
+  /** Replaces `MAX_FILE_BYTES`. */
+  readonly maxFileBytes?: number | undefined;
   readonly storage: Storage;
   readonly cluster: ClusterView;
   readonly binlog: BinaryLog | undefined;
@@ -91,6 +84,8 @@ export interface BackupSource {
 }
 
 export interface SnapshotBackupOptions extends JobControl {
+  /** The caller holds it. */
+  readonly lock: Pick<TargetLock, 'confirm'>;
   readonly scope?: Scope;
   /** Requests an incremental backup, based on the newest backup taken at or before this time. */
   readonly sinceMs?: number | undefined;
@@ -99,47 +94,64 @@ export interface SnapshotBackupOptions extends JobControl {
   readonly compressionLevel: number;
 }
 
-interface BackupJob extends BackupSource, SnapshotBackupOptions {
+export interface BackupJob extends BackupSource, SnapshotBackupOptions {
   readonly target: BackupTarget;
   /** The base of an incremental backup. */
   readonly base: Manifest | undefined;
 }
 
-const GC_HOLD_RENEW_MS = 60_000;
-/** The number of pairs to read between yields to the event loop. */
-const KV_PAIRS_PER_PAGE = 256;
-
+/** Returns a backup whose snapshot follows the call. `addedBytes` includes a resumed backup on which it builds. */
 export async function takeBackup(
   source: BackupSource,
   target: BackupTarget,
   options: SnapshotBackupOptions,
-): Promise<Manifest> {
+): Promise<Manifest & { readonly addedBytes: number }> {
   try {
     const history = await readHistory(target);
     const base = findBaseBackup(historyOf(history, source.serverUuid).backups, options);
-    const job = { ...source, ...options, target, base };
-    const plan = (await resumablePlan(job, history)) ?? (await newPlan(job));
-    const { ranges, ...rest } = plan;
-    const copying = new SnapshotBackup(job, plan);
-    const files = await copying.run();
-    const sum = (of: (file: BackupDataFile) => number): number => files.reduce((total, file) => total + of(file), 0);
-    const manifest: Manifest = {
-      ...rest,
-      version: source.version,
-      systemTimeZone: source.systemTimeZone,
-      restoredFrom: source.restoredFrom,
-      bytes: sum(({ bytes }) => bytes),
-      pairs: sum(({ pairs }) => pairs),
-      files,
-      ...(base !== undefined && { needs: copying.referencedBackupFolders }),
-    };
-    await target.put(manifestName(folderOf(plan)), encodeRecord(manifest));
+    let job: BackupJob = { ...source, ...options, target, base };
+    const plan = await resumablePlan(job, history);
+    let resumedBytes = 0;
+    if (plan !== undefined) {
+      const resumed = await writeBackup(
+        { ...job, progress: (bytes, share) => options.progress(bytes, share / 2) },
+        plan,
+      );
+      resumedBytes = resumed.bytes;
+      job = {
+        ...job,
+        base: resumed,
+        progress: (bytes, share) => options.progress(resumedBytes + bytes, (1 + share) / 2),
+      };
+    }
+    const manifest = await writeBackup(job, await newPlan(job));
     await source.garbage.release();
-    return manifest;
+    return { ...manifest, addedBytes: resumedBytes + manifest.bytes };
   } catch (error) {
     source.garbage.abandon();
     throw error;
   }
+}
+
+async function writeBackup(job: BackupJob, plan: BackupPlan): Promise<Manifest> {
+  const { ranges, ...rest } = plan;
+  const dataFiles = new DataFiles(job, plan, await keyRangesToBackUp(job.storage, BigInt(plan.ts) as Ts, plan.scope));
+  const files = await dataFiles.write();
+  const sum = (of: (file: BackupDataFile) => number): number => files.reduce((total, file) => total + of(file), 0);
+  const manifest: Manifest = {
+    ...rest,
+    version: job.version,
+    systemTimeZone: job.systemTimeZone,
+    restoredFrom: job.restoredFrom,
+    bytes: sum(({ bytes }) => bytes),
+    pairs: sum(({ pairs }) => pairs),
+    files,
+    ...(job.base !== undefined && { needs: dataFiles.referencedBackupFolders }),
+  };
+  // A process that has taken over the lock may have deleted these files, or those of the base.
+  await job.lock.confirm();
+  await job.target.put(manifestName(folderOf(plan)), encodeRecord(manifest));
+  return manifest;
 }
 
 /**
@@ -151,10 +163,10 @@ function findBaseBackup(backups: readonly Manifest[], { sinceMs, scope }: Snapsh
   return backups.findLast((copy) => copy.timeMs <= sinceMs && isSameScope(copy.scope, scope));
 }
 
-/** Returns the key ranges that a backup at `ts` contains, in key order. It has no credentials and no relay logs. */
+/** Returns the key ranges that a backup at `ts` contains, in key order. It has no credentials, relay logs or backup jobs. */
 async function keyRangesToBackUp(storage: Storage, ts: Ts, scope: Scope): Promise<readonly KeyRange[]> {
   if (scope === undefined)
-    return [secretRange, channelRange, relayRange].reduce<readonly KeyRange[]>(
+    return [secretRange, jobRecordsRange, channelRange, relayRange].reduce<readonly KeyRange[]>(
       (ranges, omitted) => ranges.flatMap((range) => rangesWithout(range, omitted)),
       [{ start: MIN_KEY }],
     );
@@ -219,7 +231,11 @@ async function resumablePlan(job: BackupJob, { servers, unfinished }: TargetHist
     const plan = isWanted ? await readRecord<BackupPlan>(target, planName(folder)).catch(ignoreBackupError) : undefined;
     const isOurs = plan?.serverUuid === job.serverUuid && plan.base === base?.ts && isSameScope(plan.scope, scope);
     if (isOurs && plan.timeMs >= newestMs && (await isSnapshotReadable(job, BigInt(plan.ts) as Ts))) found = plan;
-    else await target.remove(folder);
+    else {
+      // A process that has taken over the lock may have completed this backup since it was listed.
+      await job.lock.confirm();
+      await target.remove(folder);
+    }
   }
   return found;
 }
@@ -234,129 +250,5 @@ async function isSnapshotReadable({ storage, garbage }: BackupSource, ts: Ts): P
     const isGone = error instanceof TransactionError && error.kind === 'snapshot-too-old';
     if (isGone || (error instanceof PdError && error.kind !== 'unavailable')) return false;
     throw error;
-  }
-}
-
-/** Writes the data files of a plan concurrently. */
-class SnapshotBackup {
-  readonly #job: BackupJob;
-  readonly #plan: BackupPlan;
-  readonly #referencedBackupFolders = new Set<string>();
-  readonly #snapshot: Snapshot;
-  readonly #startedAtMs: number;
-  readonly #workers = new WorkerPool();
-  readonly #task: Task;
-  #gcHoldRenewedMs: number;
-  #processedBytes = 0;
-  #completedCount = 0;
-
-  constructor(job: BackupJob, plan: BackupPlan) {
-    this.#job = job;
-    this.#plan = plan;
-    this.#snapshot = job.storage.snapshot(BigInt(plan.ts) as Ts, { checkInterrupted: job.checkInterrupted });
-    this.#startedAtMs = job.clock.monotonicMs();
-    this.#gcHoldRenewedMs = this.#startedAtMs;
-    this.#task = new Task(job, { priority: 'low' });
-  }
-
-  async run(): Promise<readonly BackupDataFile[]> {
-    const { ranges } = this.#plan;
-    const files: BackupDataFile[] = [];
-    const release = this.#snapshot.hold();
-    try {
-      const contents = await keyRangesToBackUp(this.#job.storage, this.#snapshot.ts, this.#plan.scope);
-      await this.#workers.run(ranges, this.#job.concurrency, async (range, at) => {
-        const { blocks, ...summary } = (await this.#existingFileIndex(range)) ?? (await this.#write(range, contents));
-        files[at] = { ...range, ...summary };
-        for (const { file } of blocks) this.#referencedBackupFolders.add(file.slice(0, file.lastIndexOf('/')));
-        this.#completedCount++;
-      });
-    } finally {
-      release();
-    }
-    return files;
-  }
-
-  /** The folders of earlier backups that store blocks of this one. */
-  get referencedBackupFolders(): readonly string[] {
-    return [...this.#referencedBackupFolders].filter((folder) => folder !== folderOf(this.#plan)).sort();
-  }
-
-  #nameOf({ file }: PlannedRange): string {
-    return `${folderOf(this.#plan)}/${file}`;
-  }
-
-  /**
-   * Returns the index of the file if an interrupted attempt has already written it. The file is verified, because it
-   * may have been corrupted since.
-   */
-  async #existingFileIndex(range: PlannedRange): Promise<FileIndex | undefined> {
-    const name = this.#nameOf(range);
-    const reader = await this.#job.target.open(name);
-    if (reader === undefined) return undefined;
-    return withResource(reader, async () => {
-      const blocks = new BlockReader(reader, name);
-      while ((await blocks.next()) !== undefined) await this.#throttle(0);
-      const index = await readIndex(this.#job.target, name);
-      return index?.checksum === blocks.summary.checksum ? index : undefined;
-    }).catch(ignoreBackupError);
-  }
-
-  async #write(range: PlannedRange, contents: readonly KeyRange[]): Promise<FileIndex> {
-    const name = this.#nameOf(range);
-    const base = this.#job.base && (await readBaseBackupBlocks(this.#job.target, this.#job.base, range));
-    const writer = await this.#job.target.create(name);
-    try {
-      // A resumed backup keeps the format of its plan.
-      const level = this.#plan.format >= COMPRESSED_FORMAT ? this.#job.compressionLevel : 0;
-      const file = new BlockWriter(writer, name, base, level);
-      for (const part of rangesWithin(rangeOf(range), contents)) await this.#writeKeyRange(file, part);
-      const index = await file.finish();
-      await writeIndex(this.#job.target, name, index);
-      return index;
-    } catch (error) {
-      await writer.abandon().catch(reportIfBug);
-      throw error;
-    }
-  }
-
-  async #writeKeyRange(file: BlockWriter, range: KeyRange): Promise<void> {
-    const scanner = this.#snapshot.scan(range, {});
-    try {
-      for (;;) {
-        // Uncached data is returned in packed form only for large pages. Small pages would fill the cache and cost
-        // three times as much.
-        const packed = (await scanner.nextPacked?.(KV_PAIRS_PER_PAGE)) ?? (await scanner.nextPacked?.(PACKED_PAIRS));
-        if (packed !== undefined && packed.count > 0) {
-          await file.addPackedRows(packed);
-          packed.release?.();
-        } else {
-          const pairs = await scanner.next(KV_PAIRS_PER_PAGE);
-          if (pairs.length === 0) return;
-          await file.addPairs(pairs);
-        }
-        await this.#throttle(file.takeAddedByteCount());
-      }
-    } finally {
-      scanner.close();
-    }
-  }
-
-  /**
-   * Reports progress, renews the GC hold and yields after each page. Sleeps if the backup is ahead of its rate limit.
-   */
-  async #throttle(bytes: number): Promise<void> {
-    const { clock, timers, garbage, maxBytesPerSecond, checkInterrupted, progress } = this.#job;
-    this.#processedBytes += bytes;
-    progress(this.#processedBytes, this.#completedCount / this.#plan.ranges.length);
-    checkInterrupted();
-    this.#workers.throwIfFailed();
-    const nowMs = clock.monotonicMs();
-    if (nowMs - this.#gcHoldRenewedMs > GC_HOLD_RENEW_MS) {
-      this.#gcHoldRenewedMs = nowMs;
-      await garbage.hold(this.#snapshot.ts);
-    }
-    const aheadMs = (this.#processedBytes / maxBytesPerSecond) * 1000 - (nowMs - this.#startedAtMs);
-    await (aheadMs >= 1 ? pause(timers, aheadMs) : this.#task.yield());
   }
 }

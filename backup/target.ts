@@ -37,6 +37,13 @@ export interface TargetWriter {
   abandon(): Promise<void>;
 }
 
+/** The holder loses the lock if it stalls. Both methods throw BackupError if another process has taken it over. */
+export interface TargetLock {
+  /** Renews the lock. Call it before acting on what was read from the target earlier. */
+  confirm(): Promise<void>;
+  release(): Promise<void>;
+}
+
 /** Names are relative paths separated by `/`. Every method may reject with BackupError. */
 export interface BackupTarget {
   /** The URL to show to users, such as local:///backup. */
@@ -72,7 +79,7 @@ export interface BackupTarget {
    * Locks the target, so that only one process writes backups at a time. Throws BackupError if another process holds
    * the lock.
    */
-  lock(): Promise<{ release(): Promise<void> }>;
+  lock(): Promise<TargetLock>;
 }
 
 /** A handler for `catch` that ignores BackupError, and rethrows any other error. */

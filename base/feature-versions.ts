@@ -128,6 +128,8 @@ export const FEATURES = {
   'binlog-checksums': 30,
   /** Stores apply a range deletion in the order of the Raft log. */
   'ordered-range-deletion': 31,
+  /** Backups and restores are stored as jobs of the cluster. */
+  'backup-jobs': 31,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

@@ -68,6 +68,7 @@ export type {
   Env,
   FileIdentity,
   Host,
+  HttpsRoute,
   Listener,
   Network,
   Random,

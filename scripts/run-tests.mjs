@@ -102,6 +102,8 @@ function entryOf(list, number) {
   return path;
 }
 
+// No library that a test or its child processes load may ask a cloud's metadata service for credentials.
+process.env.AWS_EC2_METADATA_DISABLED = 'true';
 mkdirSync(join(root, entries), { recursive: true });
 const result = spawnSync(
   process.execPath,

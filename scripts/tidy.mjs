@@ -82,6 +82,7 @@ const SINGLE_MECHANISMS = [
     allowed: [
       // Their clock shows cluster time: see openSql, BackupService and MajorityClock.
       'sql',
+      'backup/job-history.ts',
       'backup/take-backup.ts',
       'pd/cluster/tso.ts',
       'pd/replica/replicated-pd.ts',

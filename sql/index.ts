@@ -69,6 +69,7 @@ export {
   dataRanges,
   rangesOfObjects,
   schemaKeyRanges,
+  selectObjectsByName,
 } from './schema/catalog/backed-up-schema.ts';
 export {
   type BinlogFork,
@@ -100,7 +101,7 @@ export {
 } from './schema/catalog/binlog-records.ts';
 export { BACKUP_SLOT_KEY, type BinlogSlot, readRetainingSlots } from './schema/catalog/binlog-slots.ts';
 export { databasesAt } from './schema/catalog/catalog.ts';
-export { CatalogSnapshot } from './schema/catalog/catalog-snapshot.ts';
+export { allTables, CatalogSnapshot } from './schema/catalog/catalog-snapshot.ts';
 export type { BinlogRewrite, DdlJob } from './schema/catalog/ddl-job.ts';
 export {
   CLIENT_COLLATION,
@@ -132,6 +133,7 @@ export {
 } from './schema/catalog/unlogged-changes.ts';
 export type { CatalogDatabase } from './schema/catalog/versions/databases.ts';
 export { currentContents } from './schema/current-contents.ts';
+export { ScanProgress } from './schema/statistics/scan-progress.ts';
 export { hasTimeZoneDependentRules } from './schema/table/zone-dependence.ts';
 export { type SkewedPeriod, whyTimeIsUnreliable } from './session/cluster/clock-history.ts';
 export { ClockSkew, MAX_SKEW_MS } from './session/cluster/clock-skew.ts';

@@ -8,7 +8,7 @@
  */
 
 import { join } from 'node:path';
-import { defined, Task } from '../../base/index.ts';
+import { defined, type KvPair, Task } from '../../base/index.ts';
 import {
   BackedUpSchema,
   type BackupContents,
@@ -78,9 +78,13 @@ class ObjectSources {
     this.#scratch = scratch;
   }
 
-  async schemaOf(manifest: Manifest): Promise<BackedUpSchema> {
+  #definitionsOf(manifest: Manifest): Promise<readonly KvPair[]> {
     const source = backupSource(this.#job.target, manifest, { ...this.#job, progress: () => undefined });
-    return new BackedUpSchema(await readAll(source, schemaKeyRanges));
+    return readAll(source, schemaKeyRanges);
+  }
+
+  async schemaOf(manifest: Manifest): Promise<BackedUpSchema> {
+    return new BackedUpSchema(await this.#definitionsOf(manifest));
   }
 
   /** Opens the contents of each chain, and creates all objects at once while they are open. */
@@ -95,7 +99,8 @@ class ObjectSources {
     const objects = moments.map(({ object }) => object);
     if (log === undefined || log.spans.length === 0) {
       const description = `the backup taken at ${timeText(manifest.timeMs)}`;
-      await this.#provide(objects, backupSource(job.target, manifest, job), description);
+      const definitions = await this.#definitionsOf(manifest);
+      this.#provide(objects, backupSource(job.target, manifest, job), { description, definitions });
       return this.run(others, directory);
     }
     const needed = await NeededTables.find(log, objects, job.pace);
@@ -106,10 +111,9 @@ class ObjectSources {
     });
   }
 
-  async #provide(objects: readonly ObjectName[], source: PairSource, description: string): Promise<void> {
-    const definitions = await readAll(source, schemaKeyRanges);
+  #provide(objects: readonly ObjectName[], source: PairSource, schema: Omit<BackupContents, 'copy'>): void {
     const copy: BackupContents['copy'] = (copies) => copyTables(source, this.#job, copies);
-    const contents = { description, definitions, copy };
+    const contents = { ...schema, copy };
     for (const object of objects) this.#contents.set(object, contents);
   }
 
@@ -147,7 +151,8 @@ class ObjectSources {
       from = end;
       const objects = moments.filter(({ before }) => before === end).map(({ object }) => object);
       const source = snapshotSource(storage.snapshot(await storage.currentTs()), job);
-      await this.#provide(objects, source, 'the backup at the requested restore point');
+      const definitions = await readAll(source, schemaKeyRanges);
+      this.#provide(objects, source, { description: 'the backup at the requested restore point', definitions });
     }
   }
 }

@@ -22,7 +22,7 @@ import { dataRanges, pagesOf, type RestoredTableMapping } from '../../sql/index.
 import type { Reader } from '../../tikv-lite/index.ts';
 import { pairsInKeyRanges, rethrowAsDamagedBackup } from '../copied-file.ts';
 import type { Manifest } from '../layout.ts';
-import { rangeOf } from '../plan.ts';
+import { rangeOf, rangesWithin } from '../plan.ts';
 import { type RestoreDestination, splitAndScatterRegions, writeRows } from '../restore.ts';
 import type { BackupTarget } from '../target.ts';
 import { type JobControl, WorkerPool } from '../worker-pool.ts';
@@ -48,17 +48,20 @@ export function backupSource(target: BackupTarget, manifest: Manifest, options: 
     boundaries: files.slice(1).map((file) => rangeOf(file).start),
     read: async (ranges, take) => {
       const workers = new WorkerPool();
-      let [bytes, done] = [0, 0];
+      const needed = files.filter((file) => rangesWithin(rangeOf(file), ranges).length > 0);
+      let [bytes, readFiles] = [0, 0];
       await workers
-        .run(files, options.concurrency, async (file) => {
-          for await (const page of pairsInKeyRanges(target, manifest, file, ranges)) {
-            await take(page);
-            bytes += bytesOfPairs(page);
-            options.progress(bytes, done / files.length);
+        .run(needed, options.concurrency, async (file) => {
+          let counted = 0;
+          for await (const { pairs, share } of pairsInKeyRanges(target, manifest, file, ranges)) {
+            await take(pairs);
+            bytes += bytesOfPairs(pairs);
+            [readFiles, counted] = [readFiles + share - counted, share];
+            options.progress(bytes, readFiles / needed.length);
             workers.throwIfFailed();
             await options.pace();
           }
-          done++;
+          readFiles += 1 - counted;
         })
         .catch(rethrowAsDamagedBackup(manifest));
     },

@@ -7,8 +7,9 @@
  */
 
 import { join } from 'node:path';
-import { type Disk, DiskError, type Network, tryOr } from '../../base/index.ts';
+import { type Disk, DiskError, type HttpsRoute, type Network, tryOr } from '../../base/index.ts';
 import { BackupError } from '../target.ts';
+import { httpsRouteTo } from './https-route.ts';
 import { amazonUrl, type EnvironmentVariables, type S3Credentials } from './s3-location.ts';
 import { parseXml } from './s3-xml.ts';
 
@@ -72,7 +73,8 @@ async function fromWebIdentity(options: SourceOptions): Promise<FoundCredentials
     WebIdentityToken: await readToken(disk, tokenFile),
   });
   const url = variables['AWS_ENDPOINT_URL_STS'] || variables['AWS_ENDPOINT_URL'] || amazonUrl('sts', region);
-  const xml = parseXml(await request(network, 'STS', url, { method: 'POST', body }));
+  const route = await httpsRouteTo(url, disk, variables);
+  const xml = parseXml(await request(network, 'STS', url, { method: 'POST', body }, route));
   const [id, secret, token, expiration] = ['AccessKeyId', 'SecretAccessKey', 'SessionToken', 'Expiration'].map((name) =>
     xml.text(name).trim(),
   );
@@ -141,11 +143,12 @@ async function request(
   source: string,
   url: string,
   init: RequestInit,
+  route?: HttpsRoute,
 ): Promise<string> {
   let status: number;
   let text: string;
   try {
-    const response = await network.fetch(url, init, TIMEOUT_MS);
+    const response = await network.fetch(url, init, TIMEOUT_MS, route);
     status = response.status;
     text = await response.text();
   } catch (error) {
@@ -153,9 +156,11 @@ async function request(
     throw new SourceUnavailableError(`${source} cannot be reached: ${cause?.code ?? name}`);
   }
   if (status === 200) return text;
-  const message =
-    `${source} refuses to issue credentials: status ${status} ${parseXml(text).text('Code').slice(0, 80)}`.trim();
-  throw status >= 500 || status === 429 ? new SourceUnavailableError(message) : new BackupError(message);
+  const code = parseXml(text).text('Code').slice(0, 80);
+  const message = `${source} refuses to issue credentials: status ${status} ${code}`.trim();
+  // STS sends status 400 if it cannot reach the identity provider.
+  const isTransient = status >= 500 || status === 429 || code === 'IDPCommunicationError';
+  throw isTransient ? new SourceUnavailableError(message) : new BackupError(message);
 }
 
 async function readText(disk: SourceOptions['disk'], path: string): Promise<string | undefined> {

@@ -5,9 +5,10 @@
 
 import { createHash } from 'node:crypto';
 import { AwsV4Signer } from 'aws4fetch';
-import { type Env, LruCache, pause } from '../../base/index.ts';
+import { type Env, type HttpsRoute, LruCache, pause } from '../../base/index.ts';
 import { BackupError, UnreadableFileError } from '../target.ts';
 import { SourceUnavailableError } from './credential-sources.ts';
+import { httpsRouteTo } from './https-route.ts';
 import { RenewedCredentials } from './renewed-credentials.ts';
 import { amazonUrl, type S3Credentials, type S3Location } from './s3-location.ts';
 import { parseXml, type XmlNode } from './s3-xml.ts';
@@ -73,6 +74,13 @@ const CREDENTIAL_ERROR_CODES = [
   'SignatureDoesNotMatch',
   '',
 ];
+const WRONG_REGION_CODES = [
+  'PermanentRedirect',
+  'TemporaryRedirect',
+  'AuthorizationHeaderMalformed',
+  'IllegalLocationConstraintException',
+  '',
+];
 const HINTS_BY_ERROR_CODE: Readonly<Record<string, string>> = {
   NoSuchBucket: 'create the bucket first',
   AccessDenied: 'the access key needs permission to list, read, write and delete objects there',
@@ -130,7 +138,10 @@ export class S3Client {
 
   async #attempt(request: S3Request, digests: BodyDigests): Promise<S3Response | Failure> {
     const credentials = await this.#credentials.current();
-    const answer = await this.#send(request, digests, credentials).catch((error: unknown) => this.#networkError(error));
+    const route = await httpsRouteTo(this.#bucketUrl(), this.#env.disk, this.location.variables);
+    const answer = await this.#send(request, digests, credentials, route).catch((error: unknown) =>
+      this.#networkError(error),
+    );
     if (answer instanceof BackupError) return { error: answer, retry: 'later' };
     const { status } = answer;
     if (request.expected?.includes(status) === true) return answer;
@@ -150,7 +161,12 @@ export class S3Client {
     return { error, retry: isTransient ? 'later' : 'never' };
   }
 
-  async #send(request: S3Request, { sha256, md5 }: BodyDigests, credentials: S3Credentials): Promise<S3Response> {
+  async #send(
+    request: S3Request,
+    { sha256, md5 }: BodyDigests,
+    credentials: S3Credentials,
+    route: HttpsRoute | undefined,
+  ): Promise<S3Response> {
     const { method, key = '', query, headers, body, responseBytes = 0 } = request;
     const url = new URL(`${this.#bucketUrl()}/${encodedPath(key)}`);
     for (const [name, value] of Object.entries(query ?? {})) url.searchParams.set(name, value);
@@ -178,7 +194,7 @@ export class S3Client {
       headers: signed.headers,
       ...(body !== undefined && { body: body as Uint8Array<ArrayBuffer> }),
     };
-    const response = await this.#env.network.fetch(signed.url, init, timeoutMs);
+    const response = await this.#env.network.fetch(signed.url, init, timeoutMs, route);
     return { status: response.status, headers: response.headers, body: Buffer.from(await response.arrayBuffer()) };
   }
 
@@ -190,9 +206,11 @@ export class S3Client {
 
   /** Adopts the region or the time that an error response reports, and returns whether a retry may now succeed. */
   #correctRegionOrClock({ headers }: S3Response, code: string, xml: XmlNode): boolean {
-    const region = headers.get('x-amz-bucket-region') ?? xml.text('Region');
-    const isElsewhere = ['PermanentRedirect', 'AuthorizationHeaderMalformed', 'TemporaryRedirect', ''].includes(code);
-    if (isElsewhere && /^[a-z0-9-]+$/.test(region) && region !== this.#region) {
+    // The refusal for a bucket in an opt-in region may name that region only in its message.
+    const mentioned = /^The (\S+) location constraint/.exec(xml.text('Message'))?.[1] ?? '';
+    const region = headers.get('x-amz-bucket-region') ?? (xml.text('Region') || mentioned);
+    const isRegion = /^[a-z0-9-]+$/.test(region) && region !== 'unspecified';
+    if (WRONG_REGION_CODES.includes(code) && isRegion && region !== this.#region) {
       this.#region = region;
       return true;
     }

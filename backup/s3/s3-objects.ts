@@ -4,8 +4,11 @@
  */
 
 import { BackupError } from '../target.ts';
+import { WorkerPool } from '../worker-pool.ts';
 import type { S3Client } from './s3-client.ts';
 import { parseXml } from './s3-xml.ts';
+
+const DELETE_CONCURRENCY = 16;
 
 export interface ListedObject {
   readonly key: string;
@@ -58,6 +61,10 @@ export async function writeObject(client: S3Client, key: string, body: Uint8Arra
 
 export async function deleteObject(client: S3Client, key: string): Promise<void> {
   await client.request({ method: 'DELETE', key, expected: [404] });
+}
+
+export function deleteObjects(client: S3Client, keys: readonly string[]): Promise<void> {
+  return new WorkerPool().run(keys, DELETE_CONCURRENCY, (key) => deleteObject(client, key));
 }
 
 export interface Upload {

@@ -3,17 +3,15 @@
 import { type Env, LruCache, memoized } from '../../base/index.ts';
 import { ChunkedFiles } from '../chunked-file.ts';
 import { LeaseLock } from '../lease-lock.ts';
-import type { BackupTarget, TargetReader, TargetWriter } from '../target.ts';
-import { WorkerPool } from '../worker-pool.ts';
+import type { BackupTarget, TargetLock, TargetReader, TargetWriter } from '../target.ts';
 import { AppendableObject, listSegments } from './growing-object.ts';
 import { S3Client } from './s3-client.ts';
 import type { S3Location } from './s3-location.ts';
-import { abortUpload, deleteObject, listObjects, listUploads, readObject, writeObject } from './s3-objects.ts';
+import { abortUpload, deleteObjects, listObjects, listUploads, readObject, writeObject } from './s3-objects.ts';
 import { type ObjectSegment, S3Reader } from './s3-reader.ts';
 import { S3Writer } from './s3-writer.ts';
 import { VERSIONS_SUFFIX, VersionedObjects } from './versioned-objects.ts';
 
-const DELETE_CONCURRENCY = 16;
 /** The number of appendable files whose tails are cached. Only the newest files are appended to. */
 const MAX_APPENDABLE_OBJECTS = 4;
 
@@ -112,20 +110,19 @@ export class S3Target implements BackupTarget {
     const inside = objects
       .map((object) => object.key)
       .filter((each) => folders.some((folder) => each.startsWith(folder)));
-    await this.#deleteObjects([key, ...inside]);
+    await deleteObjects(this.#client, [key, ...inside]);
     for (const upload of await listUploads(this.#client, key))
       if (upload.key === key || upload.key.startsWith(`${key}/`)) await abortUpload(this.#client, upload);
   }
 
   removeFiles(names: readonly string[]): Promise<void> {
-    return this.#deleteObjects(names.map((name) => this.#key(name)));
+    return deleteObjects(
+      this.#client,
+      names.map((name) => this.#key(name)),
+    );
   }
 
-  #deleteObjects(keys: readonly string[]): Promise<void> {
-    return new WorkerPool().run(keys, DELETE_CONCURRENCY, (key) => deleteObject(this.#client, key));
-  }
-
-  lock(): Promise<{ release(): Promise<void> }> {
+  lock(): Promise<TargetLock> {
     return LeaseLock.take(this.#env, this);
   }
 }

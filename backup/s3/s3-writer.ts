@@ -1,29 +1,34 @@
 /**
  * Uploads a file to S3, as a multipart upload if it is large. An interrupted upload is resumed: parts that are already
  * stored with the same contents are not sent again.
+ *
+ * A part's ETag is usually its MD5. Where it is not, as with encryption by KMS, a small object beside the file records in its
+ * name which contents the ETag stands for, until the upload is complete.
  */
 
 import { createHash } from 'node:crypto';
 import { reportIfBug } from '../../base/index.ts';
 import { BackupError, type TargetWriter } from '../target.ts';
 import type { BodyDigests, S3Client } from './s3-client.ts';
-import { abortUpload, listParts, listUploads, type Upload, type UploadedPart } from './s3-objects.ts';
+import {
+  abortUpload,
+  deleteObjects,
+  listObjects,
+  listParts,
+  listUploads,
+  type Upload,
+  type UploadedPart,
+  writeObject,
+} from './s3-objects.ts';
 import { parseXml } from './s3-xml.ts';
 
-const FIRST_PART_BYTES = 8 << 20;
-const PARTS_PER_SIZE_INCREASE = 100;
+/** All parts but the last have one size, which Cloudflare R2 requires. */
+export const PART_BYTES = 8 << 20;
 /** S3's limit for one object. */
 export const MAX_PARTS = 10_000;
+const RECEIPTS_SUFFIX = '.parts/';
 /** AWS documents that completing an upload may take several minutes. */
 const COMPLETE_TIMEOUT_MS = 15 * 60_000;
-
-/**
- * Returns the size of a part, counted from 0. The size of a file is not known in advance, so parts grow by 8 MiB after every hundred.
- * That allows 3.8 TiB, and small files need little memory.
- */
-export function partBytesForIndex(index: number): number {
-  return FIRST_PART_BYTES * (1 + Math.floor(index / PARTS_PER_SIZE_INCREASE));
-}
 
 /** A part that is being filled. It is hashed as it grows, because hashing a large part at once would block the event loop. */
 class Part {
@@ -55,7 +60,7 @@ class Part {
 export class S3Writer implements TargetWriter {
   readonly #client: S3Client;
   readonly #key: string;
-  readonly #partBytesOf: (index: number) => number;
+  readonly #partBytes: number;
   #part: Part | undefined;
   #partCount = 0;
   /** The memory of the previous part: one is filled while the other one is sent. */
@@ -63,11 +68,13 @@ export class S3Writer implements TargetWriter {
   #bytes = 0;
   #upload: Upload | undefined;
   #existingParts: ReadonlyMap<number, UploadedPart> = new Map();
+  /** The keys of the objects that record the contents of parts. */
+  readonly #receipts = new Set<string>();
   readonly #etags: string[] = [];
   #pendingPartUpload: Promise<void> = Promise.resolve();
 
-  constructor(client: S3Client, key: string, partBytesOf = partBytesForIndex) {
-    this.#partBytesOf = partBytesOf;
+  constructor(client: S3Client, key: string, partBytes = PART_BYTES) {
+    this.#partBytes = partBytes;
     this.#client = client;
     this.#key = key;
   }
@@ -83,10 +90,10 @@ export class S3Writer implements TargetWriter {
 
   #nextPart(): Part {
     if (this.#partCount === MAX_PARTS) throw new BackupError(`${this.#key} is too large for an object store`);
-    const sizeBytes = this.#partBytesOf(this.#partCount++);
+    this.#partCount++;
     const spare = this.#spareBuffer;
     this.#spareBuffer = undefined;
-    return new Part(spare?.length === sizeBytes ? spare : Buffer.allocUnsafeSlow(sizeBytes));
+    return new Part(spare ?? Buffer.allocUnsafeSlow(this.#partBytes));
   }
 
   /** Waits for the previous part, then starts to send this one in the background. */
@@ -103,11 +110,20 @@ export class S3Writer implements TargetWriter {
     const number = this.#etags.length + 1;
     const { body, digests } = part.finish();
     const found = this.#existingParts.get(number);
-    if (found?.bytes === body.length && found.etag === digests.md5.toString('hex')) this.#etags.push(found.etag);
+    const md5 = digests.md5.toString('hex');
+    const receiptOf = (etag: string): string =>
+      `${this.#key}${RECEIPTS_SUFFIX}${number}-${createHash('sha256').update(`${md5} ${etag}`).digest('hex')}`;
+    if (found?.bytes === body.length && (found.etag === md5 || this.#receipts.has(receiptOf(found.etag))))
+      this.#etags.push(found.etag);
     else {
       const query = { partNumber: String(number), uploadId: this.#upload.id };
       const { headers } = await this.#client.request({ method: 'PUT', key: this.#key, query, body, digests });
-      this.#etags.push((headers.get('etag') ?? '').replaceAll('"', ''));
+      const etag = (headers.get('etag') ?? '').replaceAll('"', '');
+      this.#etags.push(etag);
+      if (etag !== md5) {
+        await writeObject(this.#client, receiptOf(etag), Buffer.from('\n'));
+        this.#receipts.add(receiptOf(etag));
+      }
     }
     this.#spareBuffer = part.memory;
   }
@@ -118,6 +134,8 @@ export class S3Writer implements TargetWriter {
     const last = begun.pop();
     for (const upload of begun) await abortUpload(client, upload);
     if (last !== undefined) {
+      for (const receipt of (await listObjects(client, `${key}${RECEIPTS_SUFFIX}`)).objects)
+        this.#receipts.add(receipt.key);
       this.#existingParts = await listParts(client, last);
       if (this.#existingParts.size > 0) return last;
       await abortUpload(client, last);
@@ -140,6 +158,7 @@ export class S3Writer implements TargetWriter {
       await this.#pendingPartUpload;
     }
     await this.#complete(this.#upload);
+    await deleteObjects(client, [...this.#receipts]);
   }
 
   async #complete({ key, id }: Upload): Promise<void> {

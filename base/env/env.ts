@@ -238,11 +238,18 @@ export interface Listener {
   close(): Promise<void>;
 }
 
+/** How an HTTPS request reaches its server. */
+export interface HttpsRoute {
+  /** PEM certificates that replace the default authorities. */
+  readonly authorities?: string | undefined;
+  readonly proxy?: URL | undefined;
+}
+
 export interface Network {
   listen(address: Address, accept: (connection: Connection) => void): Promise<Listener>;
   connect(address: Address): Promise<Connection>;
   /** Sends an HTTP request. Redirects are never followed, so credentials go only to `url`. The timeout covers the body, too. */
-  fetch(url: string | URL, request: RequestInit, timeoutMs: number): Promise<Response>;
+  fetch(url: string | URL, request: RequestInit, timeoutMs: number, route?: HttpsRoute): Promise<Response>;
 }
 
 /** The ELOCKED error for a lock that this process already holds. */

@@ -1,9 +1,9 @@
 /** `shoal ctl health`: the problems that PD sees, and those of all processes except separate gateways. */
 
-import { logBackupProblems } from '../../backup/index.ts';
+import { backupHealth, UNKNOWN_BACKUP_HEALTH, withBackupProblems } from '../../backup/index.ts';
 import { recoverWith } from '../../base/index.ts';
 import { groupByNode, LastKnownValue, memberProblems, PdObserver } from '../../dashboard/index.ts';
-import { type Health, healthOf, type Problem, problem } from '../../pd/index.ts';
+import { type Health, healthOf, problem } from '../../pd/index.ts';
 import { TikvPdApi } from '../../pd/rpc/index.ts';
 import { areTikv, clusterViewOf, openClusterStorage, tikvClusterViewOf } from '../../tikv-lite/index.ts';
 import { GrpcStoreClient } from '../../tikv-lite/server/index.ts';
@@ -34,12 +34,10 @@ export async function clusterHealth(access: Omit<MemberClients, 'storage'>): Pro
   if (view.stores.length === 0) return healthOf(groupByNode(view.problems, await pdMemberReports(links, request)));
   const [{ value: listed, error }, backup] = await Promise.all([
     new MemberReportCollector(links, MEMBER_LIST_TIMEOUT_MS).reports(request),
-    new LastKnownValue<readonly Problem[]>(timers, MEMBER_LIST_TIMEOUT_MS, []).refresh(() =>
-      logBackupProblems(storage),
-    ),
+    new LastKnownValue(timers, MEMBER_LIST_TIMEOUT_MS, UNKNOWN_BACKUP_HEALTH).refresh(() => backupHealth(storage)),
   ]);
   const reports = [...listed, ...(await nodeGatewayReports(links, listed, request))];
-  const found = [...view.problems, ...backup.value, ...memberProblems(reports, view, 'this machine')];
+  const found = [...view.problems, ...withBackupProblems(backup.value, memberProblems(reports, view, 'this machine'))];
   if (error !== undefined)
     found.push(
       problem('status-incomplete', `Not all processes can be listed: ${storage.outageCause() ?? error.message}`),

@@ -157,7 +157,10 @@ export const METRICS = {
     'Rows that the row expiry jobs of this server have `scanned` or `deleted`, or `failed` to delete.',
   ),
 
-  shoal_backup_failed: gauge(SQL_COMMANDS, '1 if the most recent backup on this server failed.'),
+  shoal_backup_failed: gauge(
+    SQL_COMMANDS,
+    '1 if the last backup of the cluster failed, was killed or could not start.',
+  ),
   shoal_backup_last_timestamp_seconds: gauge(
     SQL_COMMANDS,
     'The Unix time of the newest whole backup that this server knows of, or 0.',

@@ -66,10 +66,7 @@ function registerReaderMetrics(metrics: Metrics, { context, slots }: SqlLayer): 
 }
 
 function registerBackupMetrics(metrics: Metrics, { context: { backups, clockHistory } }: SqlLayer): void {
-  exportMetric(metrics, 'shoal_backup_failed', () => {
-    const last = backups?.records.find(({ kind, state }) => kind === 'backup' && state !== 'Running');
-    return Number(last?.state === 'Failed');
-  });
+  exportMetric(metrics, 'shoal_backup_failed', () => Number(backups?.hasLastBackupFailed === true));
   const byTarget = (figure: (status: LogBackupStatus) => number) => (): ReadonlyMap<string, number> => {
     const status = backups?.shipped;
     return new Map(status === undefined ? [] : [[status.target, figure(status)]]);

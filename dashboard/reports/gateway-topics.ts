@@ -4,7 +4,7 @@
  */
 
 import { withResource } from '../../base/index.ts';
-import { openInternalSession, resultOf, type SqlLayer } from '../../sql/index.ts';
+import { type BackupRecord, openInternalSession, resultOf, type SqlLayer } from '../../sql/index.ts';
 import type { BackupJob, BinlogReader, ColumnarJob, FailedStatement, Statements } from './api.ts';
 
 export const MAX_DIGESTS = 100;
@@ -15,6 +15,7 @@ const MAX_TEXT_CHARACTERS = 1024;
 export type ReportProviders = Readonly<Record<string, (sinceMs: number) => unknown>>;
 
 export interface JobsReport {
+  /** Only those that the cluster has not stored, during an upgrade. */
   readonly backups: readonly Omit<BackupJob, 'gateway'>[];
   readonly columnar: readonly Omit<ColumnarJob, 'gateway'>[];
 }
@@ -61,11 +62,13 @@ function statements({ context: { summaries } }: SqlLayer): Statements {
   return { digests, failures: failures.sort((a, b) => b.atMs - a.atMs).slice(0, MAX_FAILURES) };
 }
 
+export function backupJobOf(record: BackupRecord): BackupJob {
+  const { kind, server: gateway, target, state, progress, bytes, startedMs, finishedMs = null, message } = record;
+  return { kind, gateway, target, state, progress, bytes, startedMs, finishedMs, message };
+}
+
 async function jobs(sql: SqlLayer): Promise<JobsReport> {
-  const backups = (sql.context.backups?.records ?? []).map((record) => {
-    const { kind, target, state, progress, bytes, startedMs, finishedMs = null, message } = record;
-    return { kind, target, state, progress, bytes, startedMs, finishedMs, message };
-  });
+  const backups = (sql.context.backups?.unsharedJobs ?? []).map(backupJobOf);
   const columnar = await systemRows<JobsReport['columnar'][number]>(
     sql,
     `SELECT CONCAT(TABLE_SCHEMA, '.', TABLE_NAME) AS name, ORIGIN AS origin, AVAILABLE AS available, PROGRESS AS progress,

@@ -1,6 +1,6 @@
 /** The views that come from all processes of the cluster: its status, its graphs and its heat map. */
 
-import { logBackupProblems } from '../../backup/index.ts';
+import { type BackupHealth, backupHealth, UNKNOWN_BACKUP_HEALTH, withBackupProblems } from '../../backup/index.ts';
 import { defined, type Env, messageOf, reportIfBug } from '../../base/index.ts';
 import { healthOf, type Problem, problem } from '../../pd/index.ts';
 import { type DetailRequest, type MemberReport, type SqlLayer, tablesById } from '../../sql/index.ts';
@@ -36,7 +36,7 @@ export class ClusterMonitor {
   readonly #heatMapHistories = new MemberHistories<HeatSnapshot>();
   readonly #pd: PdObserver;
   readonly #gateways: LastKnownValue<readonly MemberReport[]>;
-  readonly #backupProblems: LastKnownValue<readonly Problem[]>;
+  readonly #backupHealth: LastKnownValue<BackupHealth>;
   readonly #status: TtlCachedResult<ClusterSnapshot>;
   readonly #heatMapRefresh: TtlCachedResult<unknown>;
   /** Shown while the cluster does not respond. */
@@ -48,7 +48,7 @@ export class ClusterMonitor {
     this.#isCluster = sql.catalog.isShared;
     this.#pd = new PdObserver(defined(sql.context.cluster, 'a server with a dashboard has a PD'), env.timers);
     this.#gateways = new LastKnownValue<readonly MemberReport[]>(env.timers, GATEWAY_REPORTS_TIMEOUT_MS, []);
-    this.#backupProblems = new LastKnownValue<readonly Problem[]>(env.timers, GATEWAY_REPORTS_TIMEOUT_MS, []);
+    this.#backupHealth = new LastKnownValue(env.timers, GATEWAY_REPORTS_TIMEOUT_MS, UNKNOWN_BACKUP_HEALTH);
     this.#status = new TtlCachedResult(env, REPORTS_TTL_MS, () => this.#collectStatus());
     this.#heatMapRefresh = new TtlCachedResult(env, REPORTS_TTL_MS, () => this.#collectHeatMapSamples());
   }
@@ -114,12 +114,10 @@ export class ClusterMonitor {
     const [reports, pd, backup] = await Promise.all([
       this.#samples.update(this.#env.clock.nowMs(), collect, (details) => (details as MetricReport).samples),
       this.#pd.fetchHealth(),
-      this.#backupProblems.refresh(() => logBackupProblems(context.storage)),
+      this.#backupHealth.refresh(() => backupHealth(context.storage)),
     ]);
-    const found = [
-      ...backup.value,
-      ...(await this.#pd.addTikvProblems([...pd.problems, ...memberProblems(reports, pd, 'this gateway')])),
-    ];
+    const reported = await this.#pd.addTikvProblems([...pd.problems, ...memberProblems(reports, pd, 'this gateway')]);
+    const found = [...withBackupProblems(backup.value, reported)];
     const members = reports.map((report) => memberOf(report, pd.stores, this.#isCluster));
     if (listError !== undefined) {
       found.push(problem('status-incomplete', `The other gateways cannot be asked: ${listError.message}`));

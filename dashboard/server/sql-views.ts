@@ -5,6 +5,7 @@ import { clusterTransactions, lockText, type SqlLayer, type TransactionReport, t
 import type * as api from '../reports/api.ts';
 import {
   type BinlogReadersReport,
+  backupJobOf,
   type JobsReport,
   MAX_DIGESTS,
   MAX_FAILURES,
@@ -150,11 +151,15 @@ async function binlogBackup({ context }: SqlLayer): Promise<api.BinlogBackup | n
 }
 
 export async function jobs(sql: SqlLayer): Promise<api.Jobs> {
-  const [ddl, reports] = await Promise.all([
+  const [ddl, reports, known = []] = await Promise.all([
     systemRows<Omit<api.DdlJob, 'rows'> & { readonly tableId: number }>(sql, DDL_JOBS_SQL),
     gatewayDetails<JobsReport>(sql.context, 'jobs'),
+    sql.context.backups?.jobs(),
   ]);
-  const backups = reports.flatMap(([gateway, report]) => report.backups.map((job) => ({ ...job, gateway })));
+  const unshared = reports
+    .filter(([gateway]) => gateway !== sql.context.address)
+    .flatMap(([gateway, report]) => report.backups.map((job) => ({ ...job, gateway })));
+  const backups = [...known.map(backupJobOf), ...unshared];
   const columnar = reports.flatMap(([gateway, report]) => report.columnar.map((job) => ({ ...job, gateway })));
   return {
     ddl: ddl.map(({ tableId, ...job }) => ({ ...job, rows: sql.catalog.statistics.rows(tableId) ?? null })),

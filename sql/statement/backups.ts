@@ -87,14 +87,17 @@ export interface ObjectRestoreOptions extends RestoreOptions {
   create(contents: readonly BackupContents[]): Promise<void>;
 }
 
-/** A backup or restore that is running, or has finished since the server started. */
+/** A running or recent backup or restore of the cluster. */
 export interface BackupRecord {
   readonly kind: 'backup' | 'restore';
   /** The target, without credentials. */
   readonly target: string;
+  /** The address of the server that runs it. */
+  readonly server: string;
   readonly state: 'Running' | 'Completed' | 'Failed';
   /** Between 0 and 1. */
   readonly progress: number;
+  /** The bytes that a backup has stored, or that a restore has read. */
   readonly bytes: number;
   /** The timestamp of the backup's snapshot, or 0 while it is unknown. */
   readonly ts: bigint;
@@ -137,6 +140,8 @@ export interface RestorablePeriod {
 export interface PurgeOptions extends TargetOptions {
   readonly retentionMs: number;
   readonly isDryRun: boolean;
+  /** Called before each deletion. It throws if the retention no longer applies. */
+  confirm?(): Promise<void>;
 }
 
 /** The status of binlog backup. */
@@ -180,8 +185,14 @@ export interface Backups {
 
   /** Restores single databases or tables into a cluster that is in use. */
   restoreObjects(options: ObjectRestoreOptions): Promise<BackupRecord>;
-  /** The operations, newest first. */
-  readonly records: readonly BackupRecord[];
+  /** Returns the jobs of the cluster, newest first. */
+  jobs(): Promise<readonly BackupRecord[]>;
+  /** The jobs of this server that others do not list, which there are only until an upgrade is finished. */
+  readonly unsharedJobs: readonly BackupRecord[];
+  /** Adds a failed job for a backup that could not start. `backUp` records its own failures. It never rejects. */
+  recordFailure(request: Pick<BackupOptions, 'target' | 'connectionId'>, message: string): Promise<void>;
+  /** Whether the cluster's last backup has failed. It may be some seconds old. */
+  readonly hasLastBackupFailed: boolean;
   /**
    * Starts continuous binlog backup to `target`, on whichever server of the cluster can reach it. The setting survives
    * restarts. Without `schedule`, the present one continues. Rejects if the binlog is backed up to another target.
@@ -191,7 +202,7 @@ export interface Backups {
   periods(options: TargetOptions): Promise<readonly RestorablePeriod[]>;
   /** Returns whether the target has a whole backup of this server that is older than `ageMs`. */
   hasBackupOlderThan(options: TargetOptions, ageMs: number): Promise<boolean>;
-  /** The time of the newest whole backup that this server knows of. */
+  /** The time of the cluster's newest whole backup. It may be some seconds old. */
   readonly lastBackupMs: number | undefined;
   /** Waits for the upload of all earlier commits. Returns false if it has stopped without them. */
   stopLog(checkInterrupted?: () => void): Promise<boolean>;

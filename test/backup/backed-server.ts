@@ -33,6 +33,7 @@ export async function openBackedServer(
   uuid: string,
   given?: Store,
   featureVersion?: number,
+  maxFileBytes?: number,
 ): Promise<BackedServer> {
   const store = given ?? (await openMemoryStore());
   const { storage, cluster, feed, directory } = store;
@@ -61,6 +62,7 @@ export async function openBackedServer(
     garbage,
     version: '0.1.0',
     scratch,
+    maxFileBytes,
   });
   const layer = await openSql({
     env: realEnv,

@@ -152,7 +152,8 @@ test('a schedule takes a full backup when the chain breaks, and health reports a
   const { disk, source, fresh, health } = await open(context, "BACKUP LOGS TO '/b' RETENTION = '1d'");
   const untilBackups = (count: number): Promise<void> =>
     eventually(async () => {
-      const { records, shipped } = source.backups;
+      const records = await source.backups.jobs();
+      const { shipped } = source.backups;
       const states = records.map(({ state }) => state);
       const completed = states.filter((state) => state === 'Completed');
       assert.deepEqual([completed.length, shipped?.gap], [count, undefined], `${states}: ${shipped?.message}`);

@@ -45,6 +45,7 @@ test('the backup lock of a stalled machine is taken over, and that machine detec
   const sinceMs = b.clock.monotonicMs();
   await world.settle(b.target.lock());
   assert.ok(b.clock.monotonicMs() - sinceMs >= 15_000);
+  await assert.rejects(world.settle(lock.confirm()), /has taken over the lock/);
   await assert.rejects(world.settle(lock.release()), /has taken over the lock/);
 });
 

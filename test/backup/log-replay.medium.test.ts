@@ -34,7 +34,7 @@ test('a binlog backup restores although version 0.8.0 logged some of its events 
       ),
       ['4 4 1 7 50'],
     );
-    assert.match(server.backups.records.at(-1)?.message ?? '', /gâteau\.plain with U\+FFFD/);
+    assert.match((await server.backups.jobs()).at(-1)?.message ?? '', /gâteau\.plain with U\+FFFD/);
   }
   assert.equal(await server.countKeys('mshoal:replica:'), 0);
 });

@@ -2,7 +2,8 @@
 
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
-import { createServer, type IncomingHttpHeaders } from 'node:http';
+import { createServer, type IncomingHttpHeaders, type RequestListener } from 'node:http';
+import { createServer as createSecureServer, type ServerOptions } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import type { TestContext } from 'node:test';
@@ -14,25 +15,39 @@ export interface MockRequest {
   readonly body: Buffer;
 }
 
-export type MockResponse = readonly [status: number, body?: string | Buffer];
+export type MockResponse = readonly [
+  status: number,
+  body?: string | Buffer,
+  headers?: Readonly<Record<string, string>>,
+];
 
 export function refusal(status: number, code: string): MockResponse {
   return [status, `<Error><Code>${code}</Code></Error>`];
 }
 
 /** Returns the URL of a server that ends with the test. */
-export async function serve(t: TestContext, respond: (request: MockRequest) => MockResponse): Promise<string> {
-  const server = createServer((request, response) => {
+export async function serve(
+  t: TestContext,
+  respond: (request: MockRequest) => MockResponse,
+  tls?: ServerOptions,
+): Promise<string> {
+  const listener: RequestListener = (request, response) => {
     void buffer(request).then((body) => {
       const { method = '', headers } = request;
-      const [status, text = ''] = respond({ method, url: new URL(request.url ?? '', 'http://mock'), headers, body });
+      const [status, text = '', more] = respond({
+        method,
+        url: new URL(request.url ?? '', 'http://mock'),
+        headers,
+        body,
+      });
       const etag = `"${createHash('md5').update(body).digest('hex')}"`;
-      response.writeHead(status, { etag, 'content-length': Buffer.byteLength(text) }).end(text);
+      response.writeHead(status, { etag, 'content-length': Buffer.byteLength(text), ...more }).end(text);
     });
-  });
+  };
+  const server = tls === undefined ? createServer(listener) : createSecureServer(tls, listener);
   await once(server.listen(0, '127.0.0.1'), 'listening');
   t.after(() => void server.close().closeAllConnections());
-  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  return `${tls === undefined ? 'http' : 'https'}://127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
 export class MockBucket {

@@ -67,6 +67,16 @@ test('the shared credentials file is read again when its key is rejected, and ev
   await assert.rejects(open({ HOME: '/home', AWS_PROFILE: 'absent' })(), /no access key for the profile 'absent'/);
 });
 
+test('STS is asked again if it could not reach the identity provider', async (t) => {
+  const { open, write } = await bucketFor(t);
+  const responses = [refusal(400, 'IDPCommunicationError')];
+  const keys = '<R><AccessKeyId>W</AccessKeyId><SecretAccessKey>s</SecretAccessKey></R>';
+  const sts = await serve(t, () => responses.pop() ?? [200, keys]);
+  await write('/run/token', 'token');
+  const variables = { AWS_WEB_IDENTITY_TOKEN_FILE: '/run/token', AWS_ROLE_ARN: 'role', AWS_ENDPOINT_URL_STS: sts };
+  assert.equal(await open(variables)(), 'W -');
+});
+
 test('AWS web identity credentials are renewed before they expire, with the current token', async (t) => {
   const { world, open, write, expiration } = await bucketFor(t);
   let calls = 0;

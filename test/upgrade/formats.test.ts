@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { JOBS_FORMAT } from '../../backup/job-records.ts';
 import {
   FORMAT as BACKUP,
   CHAINED_LOG_FORMAT,
@@ -49,6 +50,7 @@ const FORMATS = {
   'PD members': PD_MEMBERS,
   'Binlog events': NEWEST_EVENT_FORMAT,
   'Binlog checkpoint': BINLOG_CHECKPOINT,
+  'Backup jobs': JOBS_FORMAT,
   'Binlog verdicts': BINLOG_VERDICTS,
   Backup: BACKUP,
   'Encrypted backup': ENCRYPTED_BACKUP,

@@ -56,6 +56,11 @@ export const realNetwork: Network = {
     await once(socket, 'connect');
     return wrapSocket(socket);
   },
-  fetch: (url, request, timeoutMs) =>
-    fetch(url, { ...request, redirect: 'manual', signal: AbortSignal.timeout(Math.ceil(timeoutMs)) }),
+
+  async fetch(url, request, timeoutMs, route): Promise<Response> {
+    const signal = AbortSignal.timeout(Math.ceil(timeoutMs));
+    if (route === undefined) return fetch(url, { ...request, redirect: 'manual', signal });
+    const { routedFetch } = await import('./routed-fetch.ts');
+    return routedFetch(url, request, signal, route);
+  },
 };

@@ -112,7 +112,7 @@ function JobLists({
         />
       </Card>
       <BinlogBackupCard backup={binlogBackup} />
-      <Card title="Backups and restores" note="since each gateway started">
+      <Card title="Backups and restores" note="running and recent">
         <Table<BackupJob>
           columns={[
             wideColumn('Job', backupCell),

@@ -6,6 +6,7 @@ import {
   LOGICALS_PER_MS,
   MEGABYTE,
   MINUTE_MS,
+  messageOf,
   parseDuration,
   pathOfLocalUrl,
 } from '../../../base/index.ts';
@@ -131,66 +132,89 @@ async function stopLogBackup(session: Session, backups: Backups): Promise<undefi
     addWarning(session, sqlErrors.backupFailed('the upload was failing, so the target may lack the latest commits'));
 }
 
+/** Checks what every statement with a target needs. */
+async function commonOptions(
+  session: BackupSession,
+  backups: Backups,
+  statement: BackupStatement,
+): Promise<BackupOptions> {
+  const { action, target } = statement;
+  await checkDirectory(session, target);
+  if (!session.access.hasGlobalPrivilege('SUPER')) {
+    const failed = action === 'restore' ? sqlErrors.restoreFailed : sqlErrors.backupFailed;
+    await withSqlError(async () => backups.refuseForeignEndpoint(target, action === 'ship-log'), failed);
+  }
+  return {
+    target,
+    keyFile: await keyFileOf(session, statement),
+    connectionId: session.process.connectionId,
+    checkInterrupted: () => session.checkKilled(),
+  };
+}
+
+async function startLogBackup(
+  session: BackupSession,
+  backups: Backups,
+  statement: BackupStatement,
+): Promise<undefined> {
+  const common = await commonOptions(session, backups, statement);
+  const options = optionsOf(statement, 'backup_interval', 'retention', 'take_over');
+  const schedule = scheduleOf(options);
+  const claim = { takesOver: flagOption(options, 'take_over'), checkInterrupted: common.checkInterrupted };
+  await checkRetentionUnit(session, backups, options, common);
+  await withSqlError(() => backups.shipLog(common.target, common.keyFile, schedule, claim), sqlErrors.backupFailed);
+}
+
+async function backupOptions(
+  session: BackupSession,
+  backups: Backups,
+  statement: BackupStatement,
+): Promise<BackupOptions> {
+  const items = namedDatabasesAndTables(session, statement);
+  const objects = items.length === 0 ? undefined : items.map(({ from }) => from);
+  const common = await commonOptions(session, backups, statement);
+  const options = optionsOf(statement, 'rate_limit', 'concurrency', 'last_backup', 'compression_level', 'take_over');
+  const takesOver = flagOption(options, 'take_over');
+  const compressionLevel = numberOption(options, 'compression_level', 0, 9);
+  const rate = numberOption(options, 'rate_limit', 1, MEGABYTE);
+  const maxBytesPerSecond = rate === undefined ? undefined : rate * MEGABYTE;
+  const concurrency = numberOption(options, 'concurrency', 1, MAX_CONCURRENCY);
+  const sinceMs = await lastBackupOption(session, options);
+  for (const name of objects ?? []) requireBackupableObject(session, name);
+  return { ...common, objects, maxBytesPerSecond, concurrency, sinceMs, compressionLevel, takesOver };
+}
+
 export async function runBackup(
   session: BackupSession,
   statement: BackupStatement,
 ): Promise<CommandResult | undefined> {
   const { action, target } = statement;
-  const items = namedDatabasesAndTables(session, statement);
-  const objects = items.length === 0 ? undefined : items.map(({ from }) => from);
   const backups = requireBackups(session, action === 'restore' ? 'RESTORE' : 'BACKUP');
-  if (action !== 'stop-log') await checkDirectory(session, target);
-  if (action !== 'stop-log' && !session.access.hasGlobalPrivilege('SUPER')) {
-    const failed = action === 'restore' ? sqlErrors.restoreFailed : sqlErrors.backupFailed;
-    await withSqlError(async () => backups.refuseForeignEndpoint(target, action === 'ship-log'), failed);
-  }
-  const keyFile = await keyFileOf(session, statement);
-  const common = {
-    target,
-    keyFile,
-    connectionId: session.process.connectionId,
-    checkInterrupted: () => session.checkKilled(),
+  // A backup that cannot start is a failed one, which nobody would notice if a script runs it.
+  const recordFailure = async (error: unknown): Promise<never> => {
+    await backups.recordFailure({ target, connectionId: session.process.connectionId }, messageOf(error));
+    throw error;
   };
   switch (action) {
-    case 'ship-log': {
-      const options = optionsOf(statement, 'backup_interval', 'retention', 'take_over');
-      const schedule = scheduleOf(options);
-      const claim = { takesOver: flagOption(options, 'take_over'), checkInterrupted: common.checkInterrupted };
-      await checkRetentionUnit(session, backups, options, common);
-      await withSqlError(() => backups.shipLog(target, keyFile, schedule, claim), sqlErrors.backupFailed);
-      return undefined;
-    }
-    case 'list':
+    case 'ship-log':
+      return startLogBackup(session, backups, statement).catch(recordFailure);
+    case 'list': {
+      const common = await commonOptions(session, backups, statement);
       optionsOf(statement);
       return periodRows(await withSqlError(() => backups.periods(common), sqlErrors.backupFailed));
+    }
     case 'stop-log':
       return stopLogBackup(session, backups);
     case 'purge':
-      return purgeBackups(session, backups, statement, common);
+      return purgeBackups(session, backups, statement, await commonOptions(session, backups, statement));
     case 'backup': {
-      const options = optionsOf(
-        statement,
-        'rate_limit',
-        'concurrency',
-        'last_backup',
-        'compression_level',
-        'take_over',
-      );
-      const takesOver = flagOption(options, 'take_over');
-      const compressionLevel = numberOption(options, 'compression_level', 0, 9);
-      const rate = numberOption(options, 'rate_limit', 1, MEGABYTE);
-      const maxBytesPerSecond = rate === undefined ? undefined : rate * MEGABYTE;
-      const concurrency = numberOption(options, 'concurrency', 1, MAX_CONCURRENCY);
-      const sinceMs = await lastBackupOption(session, options);
-      for (const name of objects ?? []) requireBackupableObject(session, name);
-      const made = await withSqlError(
-        () =>
-          backups.backUp({ ...common, objects, maxBytesPerSecond, concurrency, sinceMs, compressionLevel, takesOver }),
-        sqlErrors.backupFailed,
-      );
+      const options = await backupOptions(session, backups, statement).catch(recordFailure);
+      const made = await withSqlError(() => backups.backUp(options), sqlErrors.backupFailed);
       return { query: `SELECT ${backupResultSelectList(made)}` };
     }
     case 'restore': {
+      const items = namedDatabasesAndTables(session, statement);
+      const common = await commonOptions(session, backups, statement);
       const options = optionsOf(
         statement,
         'concurrency',
@@ -209,7 +233,7 @@ export async function runBackup(
       const ignoresUnlogged = flagOption(options, 'ignore_unlogged');
       const restore = { ...common, concurrency, until, backupMs, serverUuid, ignoresUnlogged, warn };
       const done = await withSqlError(
-        () => (objects === undefined ? backups.restore(restore) : restoreItems(session, backups, restore, items)),
+        () => (items.length === 0 ? backups.restore(restore) : restoreItems(session, backups, restore, items)),
         sqlErrors.restoreFailed,
       );
       return { query: `SELECT ${backupResultSelectList(done)}` };
@@ -410,7 +434,8 @@ export async function showBackups(
     rows = status === undefined ? [] : [logStatusSelectList(status, session.server.clockHistory.skew.largeSkewMs)];
   } else {
     const wanted = kind === 'backups' ? 'backup' : 'restore';
-    rows = backups.records.filter((record) => record.kind === wanted).map(showBackupsSelectList);
+    const jobs = await withSqlError(() => backups.jobs(), sqlErrors.backupFailed);
+    rows = jobs.filter((record) => record.kind === wanted).map(showBackupsSelectList);
   }
   // An empty result still needs its columns.
   const none = `${kind === 'backup logs status' ? logStatusSelectList({}, 0) : showBackupsSelectList({ finishedMs: 0 })} LIMIT 0`;

@@ -109,6 +109,8 @@ export async function backUpLate({ sql, storage, pd, machine }: ClientContext, n
     {
       clock,
       timers,
+      random: machine.random,
+      sql,
       storage,
       cluster: clusterViewOf(pd),
       binlog: undefined,
@@ -118,6 +120,7 @@ export async function backUpLate({ sql, storage, pd, machine }: ClientContext, n
     },
     target,
     {
+      lock: { confirm: () => Promise.resolve() },
       concurrency: 1,
       compressionLevel: 0,
       maxBytesPerSecond: Number.POSITIVE_INFINITY,
