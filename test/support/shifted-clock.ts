@@ -1,20 +1,21 @@
 /**
- * Loaded into a server with `--import`. It adds the milliseconds in the file `TEST_CLOCK_FILE` to the wall clock, in all
- * threads and child processes that inherit the argument. The monotonic clock is unaffected, as when an operator sets the time.
+ * Loaded into a server with `--import`. It adds the milliseconds in two optional files to the wall clock: `TEST_CLOCK_FILE`
+ * for this server, and `TEST_TIME_FILE` for all servers of a test. That applies to all threads and child processes that
+ * inherit the argument. The monotonic clock is unaffected, as when an operator sets the time.
  */
 
 import { readFileSync } from 'node:fs';
 
 const REREAD_MS = 20;
-const path = process.env['TEST_CLOCK_FILE'];
+const paths = ['TEST_CLOCK_FILE', 'TEST_TIME_FILE'].flatMap((name) => process.env[name] ?? []);
 const systemNow = Date.now;
 let shiftMs = 0;
 let readAtMs = Number.NEGATIVE_INFINITY;
 
-if (path !== undefined) {
+if (paths.length > 0) {
   Date.now = (): number => {
     if (performance.now() - readAtMs >= REREAD_MS) {
-      shiftMs = Number(readFileSync(path, 'utf8'));
+      shiftMs = paths.reduce((sum, path) => sum + Number(readFileSync(path, 'utf8')), 0);
       readAtMs = performance.now();
     }
     return systemNow() + shiftMs;

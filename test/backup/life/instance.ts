@@ -1,18 +1,19 @@
-/** A single server or three nodes, from any built checkout, with a wall clock that the test can move. */
+/** A single server or three nodes, from any built checkout, and the queries that the life test asks of it. */
 
-import { cp, mkdtemp, rename, rm, writeFile } from 'node:fs/promises';
+import { cp, mkdtemp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { type Connection, createConnection, type RowDataPacket } from 'mysql2/promise';
 import { physicalMsOf, type Ts } from '../../../base/index.ts';
-import { type ClusterProcesses, startCluster } from '../../support/cluster-process.ts';
-import { type ServerProcess, startServer } from '../../support/server-process.ts';
+import { Deployment } from '../../support/past/deployment.ts';
+import type { ServerTime } from '../../support/past/server-time.ts';
 
 export interface InstanceOptions {
   /** The folder in which it gets a directory of its own. */
   readonly parent: string;
   readonly checkout: string | undefined;
   readonly hasNodes: boolean;
+  readonly time: ServerTime;
 }
 
 const WAIT_MS = 120_000;
@@ -24,50 +25,33 @@ export async function until(what: string, holds: () => Promise<boolean>): Promis
 }
 
 export class Instance {
+  readonly deployment: Deployment;
   readonly #options: InstanceOptions;
   readonly #directory: string;
-  #server: ServerProcess | undefined;
-  #cluster: ClusterProcesses | undefined;
   #connection: Connection | undefined;
+  /** The deployment's generation when `#connection` was opened. */
+  #generation = 0;
   readonly #connections: Connection[] = [];
 
   private constructor(options: InstanceOptions, directory: string) {
     this.#options = options;
     this.#directory = directory;
+    this.deployment = new Deployment({ ...options, directory, environment: ENVIRONMENT });
   }
 
   static async #create(options: InstanceOptions): Promise<Instance> {
-    const instance = new Instance(options, await mkdtemp(join(options.parent, 'instance-')));
-    await instance.shiftClock(0);
-    return instance;
+    return new Instance(options, await mkdtemp(join(options.parent, 'instance-')));
   }
 
   static async start(options: InstanceOptions): Promise<Instance> {
     const instance = await Instance.#create(options);
-    await instance.#start();
+    await (options.hasNodes ? instance.deployment.startCluster() : instance.deployment.startServer());
     return instance;
   }
 
-  async #start(): Promise<void> {
-    const { checkout, hasNodes } = this.#options;
-    const nodeArguments = [`--import=${new URL('../../support/shifted-clock.js', import.meta.url)}`];
-    const environment = { ...ENVIRONMENT, TEST_CLOCK_FILE: join(this.#directory, 'clock') };
-    const directory = join(this.#directory, 'data');
-    if (!hasNodes) this.#server = await startServer({ dataDirectory: directory, checkout, environment, nodeArguments });
-    else
-      this.#cluster = await startCluster({
-        nodes: 3,
-        directory,
-        environment,
-        checkoutOf: () => checkout,
-        nodeArguments: () => nodeArguments,
-      });
-  }
-
   async connect(): Promise<Connection> {
-    const uri = this.#server?.url ?? this.#cluster?.nodes[0]?.url ?? '';
     const connection = await createConnection({
-      uri,
+      uri: this.deployment.url,
       dateStrings: true,
       supportBigNumbers: true,
       bigNumberStrings: true,
@@ -80,6 +64,7 @@ export class Instance {
   }
 
   async rows(sql: string): Promise<RowDataPacket[]> {
+    if (this.#generation !== this.deployment.generation) this.#disconnect();
     this.#connection ??= await this.connect();
     return (await this.#connection.query<RowDataPacket[]>(sql))[0];
   }
@@ -139,37 +124,25 @@ export class Instance {
     return lines.join('\n');
   }
 
-  async shiftClock(shiftMs: number): Promise<void> {
-    await writeFile(join(this.#directory, 'clock.new'), String(shiftMs));
-    await rename(join(this.#directory, 'clock.new'), join(this.#directory, 'clock'));
-  }
-
   #disconnect(): void {
     for (const connection of this.#connections.splice(0)) connection.destroy();
     this.#connection = undefined;
-  }
-
-  /** Kills the server, or the node with this index, and starts it again. */
-  async crash(node: number): Promise<void> {
-    this.#disconnect();
-    const member = this.#cluster?.nodes[node];
-    await (member?.end('SIGKILL') ?? this.#server?.kill());
-    await (member?.start() ?? this.#start());
+    this.#generation = this.deployment.generation;
   }
 
   /** Stops a single server, copies its data directory, and starts both. */
   async clone(): Promise<Instance> {
     this.#disconnect();
-    await this.#server?.stop();
+    await this.deployment.end('SIGTERM');
     const copy = await Instance.#create(this.#options);
-    await cp(join(this.#directory, 'data'), join(copy.#directory, 'data'), { recursive: true });
-    await Promise.all([copy.#start(), this.#start()]);
+    await cp(this.deployment.serverDirectory, copy.deployment.serverDirectory, { recursive: true });
+    await Promise.all([copy, this].map(({ deployment }) => deployment.startServer()));
     return copy;
   }
 
   async destroy(): Promise<void> {
     this.#disconnect();
-    await Promise.all([this.#server?.kill(), this.#cluster?.stop('SIGKILL')]);
+    await this.deployment.end('SIGKILL');
     await rm(this.#directory, { recursive: true, force: true, maxRetries: 5 });
   }
 }

@@ -4,39 +4,62 @@ import { randomBytes } from 'node:crypto';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { physicalMsOf, type SeededRandom, type Ts } from '../../../base/index.ts';
+import { ModelViolation, requireOneOf } from '../../support/past/aged-tables.ts';
+import { Past, withSession } from '../../support/past/past.ts';
+import { DATABASE } from '../../support/past/table-changes.ts';
 import { Instance, type InstanceOptions, until } from './instance.ts';
 import { type Moment, ServerRecord } from './record.ts';
 import type { RawTarget } from './storage.ts';
+
+type Outcome = 'equal' | 'refused' | 'wrong';
 
 export interface LifeOptions extends InstanceOptions {
   readonly random: SeededRandom;
   readonly target: RawTarget;
   readonly isEncrypted: boolean;
   readonly isScheduled: boolean;
-  report(outcome: 'equal' | 'refused' | 'wrong', text: string): void;
+  report(outcome: Outcome, text: string): void;
 }
 
 const RESTORE_FAILED = 8125;
 
+/** Returns how the server's aged tables differ from those of the moment, if they do. */
+async function agedDifference({ deployment }: Instance, { agedTables }: Moment): Promise<string | undefined> {
+  try {
+    await withSession(deployment.url, (run) => requireOneOf(run, [agedTables]));
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof ModelViolation)) throw error;
+    return error.message;
+  }
+}
+
 export class Life {
   readonly options: LifeOptions;
   server: Instance;
+  past: Past;
   readonly records: ServerRecord[] = [];
   readonly damaged: string[] = [];
   isShipping = false;
-  /** A replacement could not be restored. */
+  /** The server itself or its replacement could not be restored. */
   isOver = false;
   /** The step that is running. */
   step = 'start';
   #nextId = 1;
   readonly #logStartsOfLost = new Map<ServerRecord, readonly bigint[]>();
-  /** An empty server for the next whole restore, and one that receives single databases. */
+  /** A server without databases for the next whole restore, and one that receives single databases. */
   #empty: Instance | undefined;
   #reused: Instance | undefined;
 
   private constructor(options: LifeOptions, server: Instance) {
     this.options = options;
     this.server = server;
+    this.past = this.#pastOf(server);
+  }
+
+  #pastOf({ deployment }: Instance): Past {
+    const { time, random, parent } = this.options;
+    return new Past({ deployment, time, random: random.fork(), directory: parent });
   }
 
   static async open(options: LifeOptions): Promise<Life> {
@@ -88,6 +111,7 @@ export class Life {
     const contents = await this.server.contents('app');
     const moment = {
       contents,
+      agedTables: this.past.tables.model,
       file: await this.currentFile(),
       ts: await this.server.quietTimestamp(),
       step: this.step,
@@ -161,7 +185,10 @@ export class Life {
   /** Destroys the server. After a clock jump, timestamps cannot tell its binlogs from those of its replacement. */
   async replaceServer(replacement: Instance): Promise<void> {
     const lost = this.server;
+    const { model } = this.past.tables;
     this.server = replacement;
+    this.past = this.#pastOf(replacement);
+    this.past.tables.model = model;
     await lost.destroy();
     this.#logStartsOfLost.set(this.record, await this.#currentLogStarts());
   }
@@ -170,33 +197,41 @@ export class Life {
     return record.isRestorable(moment, this.#logStartsOfLost.get(record) ?? (await this.#currentLogStarts()));
   }
 
-  /** Restores a moment into `server`, compares it, and returns whether the restore has changed the server. */
+  /** Restores a moment into `server`, compares it, and reports the outcome. */
   async compare(
     server: Instance,
     record: ServerRecord,
     moment: Moment,
     how: { readonly isEnd: boolean; readonly as?: string },
-  ): Promise<boolean> {
+  ): Promise<Outcome> {
     const { as, isEnd } = how;
     const sql = `RESTORE DATABASE ${as === undefined ? '*' : `app AS ${as}`} FROM ${this.target} RESTORED_TS = '${isEnd ? 'end' : moment.ts}'`;
     const what = `${as === undefined ? 'a whole restore' : 'a restore of one database'} to ${isEnd ? 'the end' : new Date(physicalMsOf(moment.ts)).toISOString()}, after ${moment.step},`;
     const refusal = await this.#restore(server, sql, record);
     await until('the end of restored DDL jobs', async () => !(await server.hasRunningDdl()));
     const found = await server.contents(as ?? 'app');
-    const { report } = this.options;
-    if (refusal === undefined && found === moment.contents) report('equal', what);
-    else if (refusal === undefined)
-      report('wrong', `${what} succeeded with\n${found || 'no tables'}\ninstead of\n${moment.contents}`);
-    else if (found !== '') report('wrong', `${what} failed after it had changed the server: ${refusal}`);
-    else if (await this.isRestorable(record, moment))
-      report('wrong', `${what} was refused although its chain is intact: ${refusal}`);
-    else report('refused', `${what} ${refusal}`);
-    return refusal === undefined || found !== '';
+    const difference = refusal === undefined && as === undefined ? await agedDifference(server, moment) : undefined;
+    const report = (outcome: Outcome, text: string): Outcome => {
+      this.options.report(outcome, `${what} ${text}`.trimEnd());
+      return outcome;
+    };
+    if (difference !== undefined) return report('wrong', `succeeded, but ${difference}`);
+    if (refusal === undefined && found === moment.contents) return report('equal', '');
+    if (refusal === undefined)
+      return report('wrong', `succeeded with\n${found || 'no tables'}\ninstead of\n${moment.contents}`);
+    if (found !== '') return report('wrong', `failed after it had changed the server: ${refusal}`);
+    if (await this.isRestorable(record, moment))
+      return report('wrong', `was refused although its chain is intact: ${refusal}`);
+    return report('refused', refusal);
   }
 
+  /** Half of the servers are emptied and used again. */
   async compareWhole(record: ServerRecord, moment: Moment, isEnd = false): Promise<void> {
     this.#empty ??= await Instance.start({ ...this.options, hasNodes: false });
-    if (!(await this.compare(this.#empty, record, moment, { isEnd }))) return;
+    const outcome = await this.compare(this.#empty, record, moment, { isEnd });
+    if (outcome === 'refused') return;
+    if (this.options.random.below(2) === 0 && outcome === 'equal')
+      return this.#empty.run('DROP DATABASE IF EXISTS app', `DROP DATABASE IF EXISTS ${DATABASE}`);
     await this.#empty.destroy();
     this.#empty = undefined;
   }

@@ -4,12 +4,15 @@
  */
 
 import type { Ts } from '../../../base/index.ts';
+import type { DatabaseModel } from '../../support/past/table-changes.ts';
 
 export interface Moment {
   readonly ts: Ts;
   /** The number of the current binlog file. */
   readonly file: number;
+  /** The database `app`, as the server has shown it. */
   readonly contents: string;
+  readonly agedTables: DatabaseModel;
   /** The step that led to it. */
   readonly step: string;
 }

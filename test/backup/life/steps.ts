@@ -1,6 +1,7 @@
 /** The things that happen in a server's life. Each step ends with a recorded moment. */
 
 import { DAY_MS, physicalMsOf } from '../../../base/index.ts';
+import { AGEING_STEPS, type AgeingStepName, grow, loseDatabases } from '../../support/past/ageing-steps.ts';
 import { Instance, until } from './instance.ts';
 import type { Life } from './life.ts';
 
@@ -87,7 +88,9 @@ async function purgeWhileStopped(life: Life): Promise<void> {
 
 async function reset(life: Life): Promise<void> {
   await life.untilShipped();
+  await life.past.verify();
   await life.breakChain(life.record.shippedTs, () => life.server.run('RESET MASTER'));
+  life.past.binlog.reset();
   await perhapsBackUp(life);
 }
 
@@ -106,11 +109,13 @@ async function loadUnlogged(life: Life): Promise<void> {
 
 async function jumpClock(life: Life): Promise<void> {
   const { server } = life;
+  const { time } = life.options;
   await life.untilShipped();
   const beforeMs = physicalMsOf(await server.timestamp());
-  await server.shiftClock(CLOCK_JUMP_MS);
+  const rightMs = time.nowMs;
+  time.shiftBy(CLOCK_JUMP_MS);
   const isAhead = async (): Promise<boolean> =>
-    Number(await server.value('SELECT UNIX_TIMESTAMP()')) * 1000 > Date.now() + DAY_MS;
+    Number(await server.value('SELECT UNIX_TIMESTAMP()')) * 1000 > rightMs + DAY_MS;
   await until('the jump', async () => (await isAhead()) && physicalMsOf(await server.timestamp()) >= beforeMs);
   await writeAndMark(life);
   await life.untilShipped();
@@ -120,7 +125,7 @@ async function jumpClock(life: Life): Promise<void> {
       (error: Error) => (/wait until it ends/.test(error.message) ? false : Promise.reject(error)),
     ),
   );
-  await server.shiftClock(0);
+  time.shiftBy(-CLOCK_JUMP_MS);
   await until('the correction', async () => !(await isAhead()));
   // Until the server has measured the skew, its upload seems to have reached every moment of the next weeks.
   await until('the measurement of the skew', async () => {
@@ -151,13 +156,28 @@ async function replace(life: Life): Promise<void> {
       if (!/belongs to another server|wait until it ends/.test(error.message)) throw error;
     });
   }
-  await life.compare(replacement, record, last, { isEnd: true });
-  if ((await replacement.contents('app')) === '') life.isOver = true;
-  else await life.adopt();
+  life.isOver = (await life.compare(replacement, record, last, { isEnd: true })) !== 'equal';
+  if (!life.isOver) await life.adopt();
 }
 
-/** A copy of the data directory runs next to the original, and gets other writes. */
+/** The databases are dropped, and restored from the server's own backups into the same server. */
+async function rewind(life: Life): Promise<void> {
+  const { server, past, record } = life;
+  if (!server.deployment.isSingle) return;
+  await write(life);
+  const moment = await life.mark();
+  await life.untilShipped();
+  if (!(await life.isRestorable(record, moment))) return;
+  await life.breakChain(await server.timestamp(), async () => {
+    await loseDatabases(past, { areAll: true });
+    life.isOver = (await life.compare(server, record, moment, { isEnd: false })) !== 'equal';
+  });
+  if (!life.isOver) await perhapsBackUp(life);
+}
+
+/** A copy of the data directory runs next to the original, and gets other writes. A cluster cannot be copied so. */
 async function clone(life: Life): Promise<void> {
+  if (!life.server.deployment.isSingle) return;
   await life.untilShipped();
   const copy = await life.server.clone();
   try {
@@ -216,11 +236,25 @@ export const STEPS = {
   jump: jumpClock,
   kill: async (life) => {
     await writeAndMark(life);
-    await life.server.crash(life.options.random.below(3));
+    await life.past.restart('SIGKILL');
   },
   replace,
+  rewind,
   clone,
   damage,
+  grow: async (life) => {
+    if (life.server.deployment.isSingle) await grow(life.past);
+  },
 } as const satisfies Record<string, (life: Life) => Promise<void>>;
 
-export type StepName = keyof typeof STEPS;
+export type StepName = keyof typeof STEPS | AgeingStepName;
+
+export async function runStep(life: Life, name: StepName): Promise<void> {
+  if (name in STEPS) return STEPS[name as keyof typeof STEPS](life);
+  const age = (): Promise<void> => AGEING_STEPS[name as AgeingStepName](life.past);
+  if (name !== 'restore-whole' || !life.server.deployment.isSingle) return age();
+  // The binlog does not have the rows of a whole restore.
+  await life.breakChain(await life.server.timestamp(), age);
+  await life.past.verify();
+  await perhapsBackUp(life);
+}

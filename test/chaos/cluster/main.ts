@@ -11,6 +11,8 @@
  * merge. Then all faults heal and every gateway must acknowledge writes again. Some rounds, or with `--partial` all, have a
  * partial failure instead, despite which writes must resume.
  *
+ * The database has a past, and ages during and between the rounds (see ../ageing.ts). Nodes grow from a single server.
+ *
  * With `--nodes --disks`, a node's disk is also full or frozen throughout each round, and a MySQL replica must keep up.
  *
  * The checks: all binlog nodes have identical files, no acknowledged write is lost, no failed write is present, every sum was constant, histories have no
@@ -26,14 +28,19 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { SeededRandom } from '../../../base/index.ts';
 import { AttachedReplica } from '../../ecosystem/replica/attached-replica.ts';
-import { type ClusterProcesses, type MemberKind, startCluster } from '../../support/cluster-process.ts';
-import { regionCount, untilReplicated } from '../../support/cluster-view.ts';
+import type { ClusterProcesses, MemberKind } from '../../support/cluster-process.ts';
+import { regionCount } from '../../support/cluster-view.ts';
 import { Disks } from '../../support/disks.ts';
 import { requireBinlogCheckPasses, requireIdenticalBinlogs } from '../../support/identical-binlogs.ts';
 import { makeAccount, urlOf } from '../../support/make-account.ts';
 import { Networks } from '../../support/networks.ts';
+import { beginPast } from '../../support/past/ageing-steps.ts';
+import { Deployment } from '../../support/past/deployment.ts';
+import { Past } from '../../support/past/past.ts';
+import { ServerTime } from '../../support/past/server-time.ts';
 import { RANDOM_RUN_OPTIONS, RandomRun, repeatLine } from '../../support/random-run.ts';
 import { isOnTikv, SMALL_TIKV_REGIONS } from '../../support/tikv.ts';
+import { Ageing } from '../ageing.ts';
 import { audit } from '../audit.ts';
 import { GlobalIndexes } from '../global-indexes.ts';
 import { Tolerance } from '../tolerance.ts';
@@ -52,6 +59,8 @@ import { WrongClocks } from './wrong-clocks.ts';
 
 const NODES = 3;
 const ROUNDS_PER_AUDIT = 10;
+const ROUNDS_PER_AGEING_STEP = 2;
+const AGEING_STEPS_BEFORE_GROWTH = 2;
 const ROUNDS_PER_UNSPLIT = 4;
 const ROUNDS_PER_WRONG_CLOCK = 2;
 const ROUNDS_PER_BACKUP = 5;
@@ -155,11 +164,19 @@ function planRound(tools: Tools, settings: Settings, round: number, random: Seed
   return { faults, description: describeFaults(faults) };
 }
 
+interface Companions {
+  readonly timestamps: TimestampWatch;
+  readonly time: ServerTime;
+  readonly replica: AttachedReplica | undefined;
+  /** The test cannot move the time of TiKV. */
+  readonly ageing: Ageing | undefined;
+}
+
 /** Counts the rounds that it has started in `progress`. */
 async function runRounds(
   tools: Tools,
   settings: Settings,
-  { timestamps, replica }: { readonly timestamps: TimestampWatch; readonly replica: AttachedReplica | undefined },
+  { timestamps, time, replica, ageing }: Companions,
   progress: { rounds: number },
 ): Promise<void> {
   const { cluster, tolerance } = tools;
@@ -176,12 +193,15 @@ async function runRounds(
   const globalIndexes = new GlobalIndexes(settings.run.seed, tolerance);
   await checked(url, tolerance, (query) => globalIndexes.create(query));
   const clocks = settings.hasShiftableClocks
-    ? new WrongClocks(tools, new SeededRandom(settings.run.seed).fork())
+    ? new WrongClocks(tools, new SeededRandom(settings.run.seed).fork(), time)
     : undefined;
   await clocks?.create(url);
   const recoveries: number[] = [];
   while (settings.run.hasMore(progress.rounds)) {
     const round = ++progress.rounds;
+    // A purge or a restart would cut off the replica, which must keep up within each round.
+    if (ageing !== undefined && replica === undefined && round % ROUNDS_PER_AGEING_STEP === 0)
+      console.log(`before round ${round}: ${await ageing.step()}`);
     const lists = new Lists(round);
     await checked(url, tolerance, (query) => lists.setUp(query));
     // Within one region, commits have one phase and leave no locks to resolve. PD merges the regions again in each round.
@@ -211,7 +231,8 @@ async function runRounds(
       random.fork(),
       Promise.all(inflicted),
     );
-    const recoveryMs = await run.run(settings.clients, inflicted).catch((error: unknown) => {
+    const changes = ageing?.changeDuring(Promise.all(inflicted));
+    const [recoveryMs] = await Promise.all([run.run(settings.clients, inflicted), changes]).catch((error: unknown) => {
       console.log(`round ${round}: ${described}; what clients were told last:\n${run.lastErrors.join('\n')}`);
       throw error;
     });
@@ -227,6 +248,7 @@ async function runRounds(
       console.log(`round ${round}: ${described}; the lists' history:\n${lists.dump()}`);
       throw error;
     }
+    await ageing?.past.verify();
     if (round % ROUNDS_PER_AUDIT === 0) await auditAll(url, tolerance, bank);
     const regions = await regionCount(cluster);
     const errors = [...run.errors].map(([symptom, count]) => `${symptom}: ${count}`).join(', ');
@@ -281,6 +303,11 @@ export async function runCluster(argv: readonly string[]): Promise<number> {
     console.log('no disks can be made here (Linux, root, loop devices): none fills up or stalls');
   const tolerance = new Tolerance();
   const progress = { rounds: 0 };
+  const time = new ServerTime(directory);
+  const deployment = new Deployment({ directory, time });
+  deployment.urlOf = urlOf;
+  const past = new Past({ deployment, time, directory, random: new SeededRandom(settings.run.seed).fork().fork() });
+  const ageing = isOnTikv ? undefined : new Ageing(past, tolerance);
   let cluster: ClusterProcesses | undefined;
   let replica: AttachedReplica | undefined;
   let timestamps: TimestampWatch | undefined;
@@ -288,22 +315,27 @@ export async function runCluster(argv: readonly string[]): Promise<number> {
     const siteOf = networks && ((name: string) => networks.siteOf(name));
     // With so small a quota, replicas seal blocks early, merge them and read them from disk.
     const environment = { ...STORMS, SHOAL_COLUMNAR_MEMORY_MB: '1' };
-    cluster = await startCluster({
+    if (ageing !== undefined && settings.nodes > 0) {
+      await deployment.startServer();
+      await beginPast(past);
+      for (let left = settings.hasDiskFaults ? 0 : AGEING_STEPS_BEFORE_GROWTH; left > 0; left--)
+        console.log(`on a single server: ${await ageing.step()}`);
+    }
+    cluster = await deployment.startCluster({
       ...settings,
-      directory,
       environment,
       tikv: SMALL_TIKV_REGIONS,
       ...(siteOf && { siteOf }),
     });
-    if (settings.nodes > 0) await untilReplicated(cluster, settings.nodes);
-    timestamps = new TimestampWatch(cluster);
+    timestamps = new TimestampWatch(cluster, time);
     const [first] = cluster.gateways;
     if (first === undefined) throw new Error('no gateway');
     makeAccount(first, networks?.siteOf(first.name).wrapper ?? []);
+    if (ageing !== undefined) await (settings.nodes > 0 ? past.verify() : beginPast(past));
     if ((isOnTikv && settings.binlogs > 0) || settings.hasDiskFaults)
       replica = await AttachedReplica.start(urlOf(first));
     const tools = { cluster, networks, disks, tolerance, aim: settings.aim };
-    await runRounds(tools, settings, { timestamps, replica }, progress);
+    await runRounds(tools, settings, { timestamps, time, replica, ageing }, progress);
     if (settings.nodes + settings.binlogs > 1) {
       console.log(`all binlogs have the same ${await requireIdenticalBinlogs(cluster, urlOf(first))} bytes`);
       await requireBinlogCheckPasses(cluster);
@@ -320,10 +352,13 @@ export async function runCluster(argv: readonly string[]): Promise<number> {
     console.log(`${progress.rounds} passed, 0 failed`);
     return 0;
   } catch (error) {
+    const events = past.takeEvents();
+    if (events !== '') console.log(`while ageing: ${events}`);
     console.log(`seed ${settings.run.seed}, data in ${directory}: ${error instanceof Error ? error.message : error}`);
     if (cluster !== undefined) undoAll({ cluster, networks, disks, tolerance });
     await timestamps?.close();
     await Promise.all((cluster?.members ?? []).map((member) => member.end('SIGKILL')));
+    await deployment.end('SIGKILL');
     console.log(repeatLine('test:chaos', { seed: settings.run.seed, rounds: progress.rounds }));
     console.log('0 passed, 1 failed');
     return 1;

@@ -6,6 +6,7 @@
 import { createLogger, physicalMsOf, realEnv, type Ts } from '../../../base/index.ts';
 import { GrpcPdClient } from '../../../pd/rpc/index.ts';
 import type { ClusterProcesses } from '../../support/cluster-process.ts';
+import type { ServerTime } from '../../support/past/server-time.ts';
 import { WrongResult } from './client.ts';
 
 const ASKING = 4;
@@ -21,9 +22,11 @@ export class TimestampWatch {
   #count = 0;
   #isOver = false;
   #problem: WrongResult | undefined;
+  readonly #time: ServerTime;
   readonly #asking: Promise<void>;
 
-  constructor({ drivers }: Pick<ClusterProcesses, 'drivers'>) {
+  constructor({ drivers }: Pick<ClusterProcesses, 'drivers'>, time: ServerTime) {
+    this.#time = time;
     const endpoints = drivers.map(({ host, port }) => `${host}:${port}`);
     this.#asking = Promise.all(Array.from({ length: ASKING }, () => this.#ask(endpoints))).then(() => undefined);
   }
@@ -60,7 +63,7 @@ export class TimestampWatch {
     this.#count++;
     if (this.#seen.has(ts)) this.#problem ??= new WrongResult(`timestamp ${ts} was handed out twice`);
     if (ts <= before) this.#problem ??= new WrongResult(`timestamp ${ts} came after ${before}`);
-    const aheadMs = physicalMsOf(ts) - Date.now();
+    const aheadMs = physicalMsOf(ts) - this.#time.nowMs;
     if (aheadMs > MAX_AHEAD_MS) this.#problem ??= new WrongResult(`timestamp ${ts} is ${aheadMs} ms ahead`);
     this.#seen.add(ts);
     if (ts > this.#newest) this.#newest = ts;

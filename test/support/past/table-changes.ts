@@ -183,14 +183,15 @@ export const ALL_KINDS: readonly ChangeKind[] = [
 /** The DDL that reads a whole table, and so runs long enough to be interrupted. */
 export const SLOW_KINDS: readonly ChangeKind[] = ['copy', 'index', 'create-select', 'failed-copy'];
 
-/** Draws a change of one of these kinds. A missing database or table is created first, and an empty table is filled. */
+/** Draws a change of one of these kinds. A missing database or table is created first, and so are its rows. */
 export function planChange(tables: DatabaseModel, random: Random, sizes: Sizes, kinds = ALL_KINDS): Change {
   if (tables === undefined) return { sql: `CREATE DATABASE ${DATABASE}`, after: new Map() };
   const names = Array.from({ length: sizes.tables + 1 }, (_, i) => `${DATABASE}.t${i}`);
   const freeName = names.find((name) => !tables.has(name))!;
   const used = names.filter((name) => tables.has(name));
-  const empty = used.find((name) => tables.get(name)?.rows.size === 0);
-  const name = empty ?? used[random.below(Math.max(1, used.length))] ?? '';
+  const filled = used.filter((name) => tables.get(name)?.rows.size !== 0);
+  const empty = kinds === ALL_KINDS || filled.length === 0 ? used.find((name) => !filled.includes(name)) : undefined;
+  const name = empty ?? filled[random.below(Math.max(1, filled.length))] ?? '';
   const context = { random, sizes, name, table: tables.get(name) ?? EMPTY, freeName, tables };
   if (empty !== undefined) return fill(context);
   for (const left = used.length === 0 ? [] : [...kinds]; left.length > 0; ) {
