@@ -342,13 +342,11 @@ export class CachedEngine implements KvEngine, KvCache {
     await this.#inner.compactRange?.(start, end);
   }
 
-  async destroyRange(range: KeyRange): Promise<void> {
-    this.#invalidate(range);
-    try {
-      await this.#inner.destroyRange(range);
-    } finally {
-      this.#invalidate(range);
-    }
+  destroyRange(range: KeyRange): Promise<void> {
+    this.#changeCount++;
+    for (const fill of this.#pendingFills) fill.isCancelled = true;
+    this.#cache.invalidate(range);
+    return this.#inner.destroyRange(range);
   }
 
   approximateSizeBytes(range: KeyRange): ValueOrPromise<number> {
@@ -372,12 +370,6 @@ export class CachedEngine implements KvEngine, KvCache {
   #isCacheable(range: KeyRange): boolean {
     const { start, end } = this.#range;
     return range.start >= start && (end === undefined || (range.end !== undefined && range.end <= end));
-  }
-
-  #invalidate(range: KeyRange): void {
-    this.#changeCount++;
-    for (const fill of this.#pendingFills) fill.isCancelled = true;
-    this.#cache.invalidate(range);
   }
 
   #applyWrites(operations: readonly WriteOperation[]): void {

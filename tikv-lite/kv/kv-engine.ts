@@ -2,10 +2,9 @@
  * The interface of the ordered key-value storage engine under a store.
  *
  * A write is visible to reads as soon as `write` returns, because it is first kept in memory. Writes reach the disk in
- * call order, in atomic batches, apart from transient keys.
- * Committed data is durable through the Raft log, so a batch needs `sync` only if the
- * log cannot replay it, as with the store's identity and format version. The caller must call `flush` before it
- * truncates the log.
+ * call order, in atomic batches, apart from transient keys and range deletions. Committed data is durable through the
+ * Raft log, so a batch needs `sync` only if the log cannot replay it, as with the store's identity and format version.
+ * The caller must call `flush` before it truncates the log.
  *
  * After a failed disk write, the engine is in the state 'refusing': it rejects new writes, while reads continue and see
  * every accepted write. `recover` reopens the database and writes the data that is still in memory.
@@ -35,7 +34,7 @@ export interface WriteOptions {
 }
 
 export interface FlushOptions {
-  /** The caller needs the data in files, not durability, so transient keys stay in memory. */
+  /** The caller needs the data in files, not durability, so transient keys and range deletions may stay in memory. */
   readonly keepsTransient?: boolean;
 }
 
@@ -156,12 +155,16 @@ export interface KvEngine extends KvReader {
   flush(options?: FlushOptions): Promise<void>;
   /** Tries to leave 'refusing': true when the engine is open again and everything accepted so far is on disk. */
   recover(): Promise<boolean>;
-  /** Removes a range. It is not atomic, so it is only for unreachable data. Rejects with DiskError. */
+  /**
+   * Deletes the keys that are in a range now. Like a write with `keep`, this is visible at once, even on a refusing engine,
+   * and does not affect later writes. The promise settles when the keys are removed, which may take long. Closing or a
+   * crash before the next `flush` may bring back any of them. Rejects with DiskError; `recover` then finishes the deletion.
+   */
   destroyRange(range: KeyRange): Promise<void>;
   /** Rewrites the files of a range without their obsolete entries. No data changes. Rejects with DiskError. */
   compactRange?(start: Key, end: Key): Promise<void>;
   /** Returns the approximate size of the range on disk, which may not include recent writes. */
   approximateSizeBytes(range: KeyRange): ValueOrPromise<number>;
-  /** Writes what is pending and releases the files. Reads and writes after it throw. */
+  /** Writes what is pending, apart from range deletions, and releases the files. Reads and writes after it throw. */
   close(): Promise<void>;
 }

@@ -20,11 +20,9 @@ import {
   suppressUnhandled,
   type TimerHandle,
   threadBudget,
-  yieldNow,
 } from '../../base/index.ts';
 import type { BoundedRange } from '../kv/key-tree.ts';
 import type { FlushOptions, KvEngine, KvEngineState, WriteOperation, WriteOptions } from '../kv/kv-engine.ts';
-import type { PackedPage } from '../kv/packed-pairs.ts';
 import { lastKeyOf, type SortedBatch } from '../kv/sorted-batch.ts';
 import { compactionDebt, writeRateAt } from './compaction-debt.ts';
 import { planCompactions } from './compaction-plan.ts';
@@ -36,6 +34,7 @@ import { LevelBatch } from './level-batch.ts';
 import type { Database } from './level-io.ts';
 import { LevelReader, type LevelReaderOptions } from './level-reader.ts';
 import { MemtableFlusher } from './memtable-flusher.ts';
+import { RangeDeletions } from './range-deletions.ts';
 import { type StoredFiles, truncateFile, verifyStoredFiles } from './recovery/stored-files.ts';
 import { TransientMemtable } from './transient-memtable.ts';
 import { TransientOverflow } from './transient-overflow.ts';
@@ -64,8 +63,6 @@ const LINGER_MS = 20;
 const LINGER_MAX_BYTES = 256 << 10;
 /** A larger memtable is flushed before a range is destroyed. */
 const RANGE_DELETE_FLUSH_BYTES = 8 << 20;
-/** The keys that `destroyRange` deletes in one event-loop iteration. */
-const DESTROY_RANGE_PAGE_KEYS = 4096;
 /** How long after deletions their ranges are examined, and compacted if that is worthwhile. */
 const COMPACT_DELETIONS_AFTER_MS = 5000;
 
@@ -94,6 +91,7 @@ export class LevelEngine extends LevelReader implements KvEngine {
   readonly #unlinks: DeferredUnlink;
   readonly #overflow: TransientOverflow;
   readonly #deletions = new DeletionTracker();
+  readonly #rangeDeletions: RangeDeletions;
   /** Set while a compaction is scheduled or running. */
   #compactionTimer: TimerHandle | undefined;
   /** The end of the latest `compactRange`. They run one at a time, because each occupies a thread of libuv. */
@@ -119,6 +117,20 @@ export class LevelEngine extends LevelReader implements KvEngine {
       threads: threadBudget(options.host).flushes,
       untilBatchEnds: () => this.#batchEnd,
       resumeBatches: () => this.#writeNextBatch(),
+    });
+    this.#rangeDeletions = new RangeDeletions({
+      timers,
+      scanStored: (range, limit) => {
+        if (this.#state !== 'open') throw this.#unavailableError();
+        return this.scanStored(range, limit);
+      },
+      deleteKeys: (deletions) => {
+        const written = this.#write(deletions, { sync: false });
+        if (deletions.length > 0) this.#writeNextBatch();
+        return written;
+      },
+      around: (range, deleteKeys) => this.#emptyRange(range, deleteKeys),
+      maskChanged: (mask) => this.setMask(mask),
     });
   }
 
@@ -180,7 +192,7 @@ export class LevelEngine extends LevelReader implements KvEngine {
   }
 
   protected get compactionDebt(): number {
-    return compactionDebt(this.levelSizes, this.#writeBufferBytes, this.pendingBytes);
+    return compactionDebt(this.levelSizes, this.#writeBufferBytes, this.#queue.sizeBytes);
   }
 
   get writeRateLimit(): number | undefined {
@@ -188,7 +200,7 @@ export class LevelEngine extends LevelReader implements KvEngine {
   }
 
   get pendingBytes(): number {
-    return this.#queue.sizeBytes;
+    return this.#queue.sizeBytes + this.#rangeDeletions.heldBytes;
   }
 
   get hasLargeTransaction(): boolean {
@@ -200,6 +212,11 @@ export class LevelEngine extends LevelReader implements KvEngine {
   }
 
   write(operations: readonly WriteOperation[], options: WriteOptions): Promise<void> {
+    if (this.#state === 'open' || options.keep === true) this.#rangeDeletions.noteWrite(operations);
+    return this.#write(operations, options);
+  }
+
+  #write(operations: readonly WriteOperation[], options: WriteOptions): Promise<void> {
     const memtable = this.memtables[0]!;
     if (this.#state !== 'open') {
       if (options.keep === true && this.#state !== 'closed' && operations.length > 0)
@@ -234,11 +251,13 @@ export class LevelEngine extends LevelReader implements KvEngine {
   }
 
   /** `earlier` are operations of the same write, which reads do not see yet. */
-  #mayBeTransient({ key, lastKey }: SortedBatch, earlier: readonly WriteOperation[]): boolean {
+  #mayBeTransient(batch: SortedBatch, earlier: readonly WriteOperation[]): boolean {
+    const { key, lastKey } = batch;
     const { transientPrefix } = this.#options;
     if (transientPrefix === undefined || !key.startsWith(transientPrefix) || this.#state !== 'open') return false;
     if (this.transientBytes >= TRANSIENT_WRITE_BUFFERS * this.#writeBufferBytes) this.#overflow.begin();
-    if (this.#overflow.isActive) return false;
+    // Under a range tombstone, a key may be stored although reads do not see it.
+    if (this.#overflow.isActive || this.#rangeDeletions.covers(batch)) return false;
     if (earlier.some((other) => other.key <= lastKey && lastKeyOf(other) >= key)) return false;
     try {
       const existing = suppressUnhandled(this.scan({ start: key, end: nextKey(lastKey) }, 1, false));
@@ -256,6 +275,11 @@ export class LevelEngine extends LevelReader implements KvEngine {
   }
 
   flush(options?: FlushOptions): Promise<void> {
+    if (options?.keepsTransient === true || this.#rangeDeletions.isIdle) return this.#startFlush(options);
+    return this.#rangeDeletions.finish().then(() => this.#startFlush(options));
+  }
+
+  #startFlush(options: FlushOptions | undefined): Promise<void> {
     if (this.#state !== 'open') return Promise.reject(this.#unavailableError());
     if (options?.keepsTransient !== true) this.#queueTransient();
     const flushed = this.#flush().finally(() => {
@@ -283,6 +307,8 @@ export class LevelEngine extends LevelReader implements KvEngine {
     if (this.#state !== 'refusing') return this.#state === 'open';
     try {
       await this.#reopen();
+      // Range deletions are writes, which stall while the memtables of a failed flush remain.
+      if (!this.#rangeDeletions.isIdle) await this.flush(KEEP_TRANSIENT);
       await this.flush();
       return true;
     } catch (error) {
@@ -292,26 +318,24 @@ export class LevelEngine extends LevelReader implements KvEngine {
   }
 
   async destroyRange(range: KeyRange): Promise<void> {
-    if (this.#state !== 'open') throw this.#unavailableError();
-    // If writes and their deletions shared a memtable, both would end up in one SSTable and stay there.
-    if (this.memtableBytes > RANGE_DELETE_FLUSH_BYTES) await this.flush(KEEP_TRANSIENT);
-    const { start, end } = range;
-    const sizeBytes = this.approximateSizeBytes(range);
-    for (let from: Key | undefined = start; from !== undefined; ) {
-      const { pairs, next }: PackedPage = await this.scanPacked({ start: from, end }, DESTROY_RANGE_PAGE_KEYS);
-      const deletions = Array.from(
-        { length: pairs.count },
-        (_, at) => ({ kind: 'delete', key: pairs.key(at) }) as const,
-      );
-      pairs.release();
-      const written = this.write(deletions, { sync: false });
-      this.#writeNextBatch();
-      await written;
-      if (next !== undefined) await yieldNow(this.#options.timers);
-      from = next;
-    }
-    if (end !== undefined) this.#deletions.noteDestroyed({ start, end }, sizeBytes);
+    if (this.#state === 'closed') throw this.#unavailableError();
+    this.#rangeDeletions.add(range);
+    await this.#rangeDeletions.finish();
     await this.#compact(this.#deletions.takeDestroyed(this.version));
+  }
+
+  /** A failure makes the engine refuse writes, so that `recover` finishes the deletion. */
+  async #emptyRange(range: KeyRange, deleteKeys: () => Promise<void>): Promise<void> {
+    if (this.#state !== 'open') throw this.#unavailableError();
+    try {
+      // If writes and their deletions shared a memtable, both would end up in one SSTable and stay there.
+      if (this.memtableBytes > RANGE_DELETE_FLUSH_BYTES) await this.flush(KEEP_TRANSIENT);
+      const sizeBytes = this.approximateSizeBytes(range);
+      await deleteKeys();
+      if (range.end !== undefined) this.#deletions.noteDestroyed({ start: range.start, end: range.end }, sizeBytes);
+    } catch (error) {
+      throw this.state === 'open' ? this.#fail(error) : error;
+    }
   }
 
   compactRange(start: Key, end: Key): Promise<void> {

@@ -23,6 +23,7 @@ import { Scrub } from './checksums/scrub.ts';
 import type { LevelIo } from './level-io.ts';
 import { Memtable } from './memtable.ts';
 import { LiveTables } from './read/live-tables.ts';
+import type { RangeMask } from './read/range-mask.ts';
 import type { Version } from './read/version.ts';
 import { LsmReadView, type ViewContext } from './read/view.ts';
 import { ReadLatency } from './read-latency.ts';
@@ -56,6 +57,7 @@ export abstract class LevelReader {
   #view: LsmReadView;
   #memtables: readonly Memtable[] = [new Memtable()];
   #transient: TransientMemtable | undefined;
+  #mask: RangeMask | undefined;
   /** For a frozen memtable whose writes have all reached LevelDB, the newest WAL file that may have some. */
   readonly #lastWalNumbers = new WeakMap<Memtable, number>();
   #runningReads = 0;
@@ -136,10 +138,15 @@ export abstract class LevelReader {
     return this.#transient?.memtable.sizeBytes ?? 0;
   }
 
+  protected setMask(mask: RangeMask | undefined): void {
+    this.#mask = mask;
+    this.#setView(this.#memtables);
+  }
+
   #setView(memtables: readonly Memtable[], version = this.#view.version): void {
     this.#memtables = memtables;
     const all = this.#transient === undefined ? memtables : [this.#transient.memtable, ...memtables];
-    this.#view = new LsmReadView(this.#context, all, version);
+    this.#view = new LsmReadView(this.#context, all, version, this.#mask);
   }
 
   /** Turns the transient memtable, if there is one, into the newest frozen one, and returns it. */
@@ -218,6 +225,11 @@ export abstract class LevelReader {
 
   scanPacked(range: KeyRange, limit: number): ValueOrPromise<PackedPage> {
     return this.#read(this.#view, (view) => view.scanPacked(range, limit));
+  }
+
+  /** Like `scanPacked`, but includes the keys under range tombstones. */
+  protected scanStored(range: KeyRange, limit: number): ValueOrPromise<PackedPage> {
+    return this.#read(this.#view.unmasked(), (view) => view.scanPacked(range, limit));
   }
 
   snapshot(): KvSnapshot {

@@ -100,7 +100,7 @@ export class Checkpointer {
 
   async #writeCheckpoint(): Promise<void> {
     const captured = this.captureReplicas();
-    await this.#flushEngine();
+    await this.#dependencies.engine.flush();
     await new Promise<void>((written, failed) => {
       const items = (): readonly LogItem[] => {
         const complete = this.completeCheckpoint(captured);
@@ -126,11 +126,5 @@ export class Checkpointer {
   completeCheckpoint(captured: readonly RegionCheckpoint[]): CompletedCheckpoint {
     const { peers, destruction, log } = this.#dependencies;
     return completeCheckpoint(captured, peers, destruction.tombstones.entries, log);
-  }
-
-  /** Resolves when everything applied before the call survives a power cut. */
-  async #flushEngine(): Promise<void> {
-    await this.#dependencies.loop.waitForRangeDeletions();
-    await this.#dependencies.engine.flush();
   }
 }

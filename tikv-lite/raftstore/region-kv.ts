@@ -77,7 +77,10 @@ export interface RegionKv {
    */
   noteRead?(from: Key, keys: number, bytes: number, isRaw?: boolean): void;
 
-  /** Removes a range of engine keys on all replicas. It is not atomic, so it is only for unreachable data. */
+  /**
+   * Deletes a range of engine keys on all replicas, in log order. Observers are not notified. Resolves when the leader's
+   * engine has removed the keys, and rejects like `propose`.
+   */
   destroyRange(range: KeyRange): Promise<void>;
 }
 

@@ -84,7 +84,6 @@ export class StoreLoop {
   #unwrittenBytes = 0;
   /** Rounds whose log write is done but which cannot be applied while the engine takes no writes. */
   #suspendedReadies: readonly PeerReady[] | undefined;
-  readonly #runningRangeDeletions = new Set<Promise<void>>();
   #failure: string | undefined;
   #failureCause: Error | undefined;
   readonly #idleWaiters: (() => void)[] = [];
@@ -157,7 +156,7 @@ export class StoreLoop {
 
   /** The engine holds what is applied. */
   get isSettled(): boolean {
-    return this.#suspendedReadies === undefined && this.#runningRangeDeletions.size === 0;
+    return this.#suspendedReadies === undefined;
   }
 
   /** Adds a replica to the loop. */
@@ -363,14 +362,12 @@ export class StoreLoop {
     if (batch.isEmpty) return;
     const { operations } = batch;
     let written = 0;
-    for (const { operationCount, read } of batch.readPoints) {
+    for (const { operationCount, run } of batch.barriers) {
       if (operationCount > written) this.writeToEngine(operations.slice(written, operationCount));
       written = operationCount;
-      // Ranges are destroyed in the background.
-      read(this.#runningRangeDeletions.size === 0 && batch.destroyedRanges.length === 0);
+      run();
     }
     if (operations.length > written) this.writeToEngine(written === 0 ? operations : operations.slice(written));
-    for (const { range, done } of batch.destroyedRanges) this.#destroyRange(range, done);
     for (const effect of batch.effects) effect();
   }
 
@@ -385,16 +382,18 @@ export class StoreLoop {
     );
   }
 
-  #destroyRange(range: KeyRange, done: (error: unknown) => void): void {
-    const destroyed = this.#host.engine.destroyRange(range).then(
-      () => done(undefined),
+  /** Deletes a range at once. `done` is called when the engine has removed its keys, or has failed to. */
+  destroyRange(range: KeyRange, done: (error: unknown) => void): void {
+    this.#host.engine.destroyRange(range).then(
+      () => {
+        done(undefined);
+        this.#onEngineProgress();
+      },
       (error: unknown) => {
         done(error);
         this.#engineFailed(error);
       },
     );
-    const tracked = destroyed.finally(() => this.#runningRangeDeletions.delete(tracked));
-    this.#runningRangeDeletions.add(tracked);
   }
 
   #writeRaftLog(items: readonly LogItem[], rounds: readonly PeerReady[], parts: readonly AtomicLogWrite[]): void {
@@ -515,11 +514,6 @@ export class StoreLoop {
     const addressed: RegionMessage[] = [];
     this.#addressMessages(peer, messages, addressed);
     if (addressed.length > 0) this.#host.transport.send(addressed);
-  }
-
-  /** Resolves once the ranges are gone whose destruction was applied before the call. */
-  async waitForRangeDeletions(): Promise<void> {
-    await Promise.all(this.#runningRangeDeletions);
   }
 
   /** Stops the loop and fails all pending proposals. */

@@ -26,7 +26,6 @@ export interface RawChecksum {
 }
 
 const SCAN_PAGE_SIZE = 1024;
-const DELETE_BATCH_KEYS = 256;
 
 export class RawRegion {
   readonly #region: RegionKv;
@@ -72,17 +71,10 @@ export class RawRegion {
     return found;
   }
 
-  /**
-   * Deletes the keys in batches, so it is not atomic. `destroyRange` would not do: each replica runs it in the background,
-   * where it can remove keys that are written after it.
-   */
+  /** Deletes the part of `range` that lies in the region. */
   async deleteRange(range: KeyRange): Promise<void> {
     this.#checkKey(range.start);
-    const keys: Key[] = [];
-    for await (const { key } of this.#scanPairs(range, false)) {
-      if (keys.push(key) >= DELETE_BATCH_KEYS) await this.delete(keys.splice(0), { forCas: false });
-    }
-    if (keys.length > 0) await this.delete(keys, { forCas: false });
+    await this.#region.destroyRange(rawRange(clipRange(range, this.#region.region.range)));
   }
 
   /** Compare-and-swap. Returns the previous value, and writes only if it was the expected one. */

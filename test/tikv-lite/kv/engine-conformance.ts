@@ -164,6 +164,7 @@ export function engineConformance(name: string, open: () => Promise<EngineUnderT
     it('matches a sorted map under random operations', async () => {
       const property = fc.asyncProperty(fc.array(anyStep, { maxLength: 30 }), async (steps) => {
         const model = new Map<Key, string>();
+        const deletions: Promise<void>[] = [];
         await clear(engine);
         for (const step of steps) {
           if (step.kind === 'write') {
@@ -182,10 +183,11 @@ export function engineConformance(name: string, open: () => Promise<EngineUnderT
             assert.deepEqual(page, modelScan(model, range, step.limit, step.reverse));
           } else if (step.kind === 'destroy') {
             const range: KeyRange = { start: step.start as Key, end: step.end as Key };
-            await engine.destroyRange(range);
+            deletions.push(engine.destroyRange(range));
             for (const key of [...model.keys()]) if (key >= range.start && key < step.end) model.delete(key);
           } else await engine.flush();
         }
+        await Promise.all(deletions);
         for (const [key, text] of model) assert.equal(Buffer.from(engine.get(key) ?? []).toString(), text);
         assert.deepEqual(
           readable(await engine.scan({ start: '\0' as Key }, 1000, false)),

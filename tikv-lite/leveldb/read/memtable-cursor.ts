@@ -6,15 +6,18 @@ import { Cursor, type PairSink, type ScanRequest } from './cursor.ts';
 export class MemtableCursor extends Cursor {
   readonly #memtable: Memtable;
   readonly #visibleEntryCount: number;
+  /** Entries before this one are skipped. */
+  readonly #firstEntry: number;
   readonly #position: Position = { leaf: 0, slot: 0 };
   /** The number of entries when the position was found. */
   #entryCountAtSeek = 0;
   #entry = NO_ENTRY;
 
-  constructor(request: ScanRequest, age: number, memtable: Memtable, visible: number) {
+  constructor(request: ScanRequest, age: number, memtable: Memtable, visible: number, firstEntry = 0) {
     super(request, age);
     this.#memtable = memtable;
     this.#visibleEntryCount = visible;
+    this.#firstEntry = firstEntry;
   }
 
   load(): undefined {
@@ -44,7 +47,7 @@ export class MemtableCursor extends Cursor {
       newest = this.#advancePosition()
     ) {
       this.#entry = memtable.visibleEntry(newest, this.#visibleEntryCount);
-      if (this.#entry === NO_ENTRY) continue;
+      if (this.#entry < this.#firstEntry) continue;
       this.positionAt(memtable.chunkOf(this.#entry), this.#entry);
       return;
     }

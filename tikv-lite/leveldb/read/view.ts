@@ -7,6 +7,7 @@
 
 import {
   chain,
+  isPromise,
   type Key,
   type KeyRange,
   type KvPair,
@@ -26,6 +27,7 @@ import { LevelCursor } from './level-cursor.ts';
 import { MemtableCursor } from './memtable-cursor.ts';
 import { type MergeStepResult, MergingIterator } from './merge.ts';
 import { PairList, valueAt } from './pair-list.ts';
+import type { RangeMask, RangeTombstone } from './range-mask.ts';
 import { allReads, releaseBlocks, type SstableReader, type StoredBlocks } from './table.ts';
 import { firstTableFrom, tablesIn, type Version } from './version.ts';
 
@@ -61,13 +63,22 @@ export class LsmReadView {
   readonly memtables: readonly Memtable[];
   readonly version: Version;
   readonly #context: ViewContext;
+  /** Defined while range deletions are unfinished. */
+  readonly #mask: RangeMask | undefined;
   /** In a snapshot, the number of entries that it sees of each memtable. */
   readonly #visibleEntryCounts: readonly number[] | undefined;
 
-  constructor(context: ViewContext, memtables: readonly Memtable[], version: Version, visible?: readonly number[]) {
+  constructor(
+    context: ViewContext,
+    memtables: readonly Memtable[],
+    version: Version,
+    mask?: RangeMask,
+    visible?: readonly number[],
+  ) {
     this.#context = context;
     this.memtables = memtables;
     this.version = version;
+    this.#mask = mask;
     this.#visibleEntryCounts = visible;
   }
 
@@ -77,8 +88,14 @@ export class LsmReadView {
       this.#context,
       this.memtables,
       this.version,
+      this.#mask?.frozen(),
       this.memtables.map((_, age) => this.#visibleMemtableEntries(age)),
     );
+  }
+
+  /** Returns a view that also sees the keys under range tombstones. */
+  unmasked(): LsmReadView {
+    return new LsmReadView(this.#context, this.memtables, this.version, undefined, this.#visibleEntryCounts);
   }
 
   get(key: Key): Uint8Array | undefined {
@@ -107,12 +124,31 @@ export class LsmReadView {
   /** The caller must hold the version until the result is there, as for `scanPacked`. */
   scan(range: KeyRange, limit: number, reverse: boolean): ValueOrPromise<readonly KvPair[]> {
     const list = new PairList();
+    if (this.#mask !== undefined) return this.frozen().#scanParts(range, limit, reverse, list);
     return chain(this.#mergeScan(new ScanRequest(range, limit, reverse), list, false), () => list.pairs);
   }
 
   scanPacked(range: KeyRange, limit: number): ValueOrPromise<PackedPage> {
     const pairs = new PackedPairs(Math.min(limit, MAX_EXPECTED_PAIRS));
-    return chain(this.#mergeScan(new ScanRequest(range, limit, false), pairs, true), (next) => ({ pairs, next }));
+    const part = this.#mask?.firstPartOf(range, false);
+    const scanned = this.#mergeScan(new ScanRequest(part?.range ?? range, limit, false), pairs, true, part?.tombstone);
+    return chain(scanned, (next) => ({ pairs, next: next ?? part?.rest?.start }));
+  }
+
+  /** Continues a scan of a view with range tombstones. */
+  #scanParts(
+    range: KeyRange | undefined,
+    limit: number,
+    reverse: boolean,
+    list: PairList,
+  ): ValueOrPromise<readonly KvPair[]> {
+    for (let rest = range; rest !== undefined && list.count < limit; ) {
+      const part = this.#mask!.firstPartOf(rest, reverse);
+      const scanned = this.#mergeScan(new ScanRequest(part.range, limit, reverse), list, false, part.tombstone);
+      if (isPromise(scanned)) return scanned.then(() => this.#scanParts(part.rest, limit, reverse, list));
+      rest = part.rest;
+    }
+    return list.pairs;
   }
 
   #visibleMemtableEntries(age: number): number {
@@ -120,6 +156,9 @@ export class LsmReadView {
   }
 
   #lookUp(key: Key): LookupResult {
+    const masked = this.#mask?.find(key);
+    if (masked === NO_ENTRY) return undefined;
+    if (masked !== undefined) return valueAt(this.#mask!.laterWrites.chunkOf(masked), masked);
     const slice = scratchSliceOf(key);
     for (let age = 0; age < this.memtables.length; age++) {
       const memtable = this.memtables[age]!;
@@ -198,9 +237,23 @@ export class LsmReadView {
   }
 
   /** A page ends after one run of the merge, and the result is the key at which the next page begins. */
-  #mergeScan(request: ScanRequest, sink: PairSink, isPage: boolean): ValueOrPromise<Key | undefined> {
+  #mergeScan(
+    request: ScanRequest,
+    sink: PairSink,
+    isPage: boolean,
+    tombstone?: RangeTombstone,
+  ): ValueOrPromise<Key | undefined> {
     const { start, end } = request;
     if (end !== undefined && end <= start) return undefined;
+    const cursors = tombstone === undefined ? this.#cursorsFor(request) : [this.#cursorUnder(tombstone, request)];
+    const merge = new MergingIterator(request, sink, cursors);
+    const result = merge.run(isPage);
+    return result instanceof Promise || (result === 'paused' && !isPage)
+      ? this.#finishMerge(merge, result, isPage)
+      : closeMerge(merge, isPage);
+  }
+
+  #cursorsFor(request: ScanRequest): readonly Cursor[] {
     const cursors: Cursor[] = [];
     for (const [age, memtable] of this.memtables.entries())
       if (memtable.count > 0)
@@ -209,11 +262,12 @@ export class LsmReadView {
       const tables = tablesIn(level, request);
       if (tables !== undefined) cursors.push(new LevelCursor(request, cursors.length, tables, this.#context.latency));
     }
-    const merge = new MergingIterator(request, sink, cursors);
-    const result = merge.run(isPage);
-    return result instanceof Promise || (result === 'paused' && !isPage)
-      ? this.#finishMerge(merge, result, isPage)
-      : closeMerge(merge, isPage);
+    return cursors;
+  }
+
+  #cursorUnder({ firstEntry }: RangeTombstone, request: ScanRequest): Cursor {
+    const { laterWrites, visibleEntryCount } = this.#mask!;
+    return new MemtableCursor(request, 0, laterWrites, visibleEntryCount, firstEntry);
   }
 
   async #finishMerge(merge: MergingIterator, first: MergeStepResult, isPage: boolean): Promise<Key | undefined> {

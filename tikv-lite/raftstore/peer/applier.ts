@@ -172,13 +172,12 @@ export class Applier<R extends ApplyingReplica> {
         });
         return;
       case 'destroy-range':
-        batch.destroyedRanges.push({
-          range: command.range,
-          done: (error) => {
+        batch.addBarrier(() =>
+          this.#host.loop.destroyRange(command.range, (error) => {
             if (error === undefined) proposal?.resolve();
             else proposal?.reject(this.#peer.errors.regionError('store-failed', String(error)));
-          },
-        });
+          }),
+        );
         return;
       default:
         if (this.#isOutdatedMerge(command))
@@ -227,10 +226,7 @@ export class Applier<R extends ApplyingReplica> {
   #applyComputeHash(command: ComputeHashCommand, entry: Entry, batch: ApplyBatch): void {
     const { region } = this;
     const isReplayed = entry.index <= this.#replayedIndex;
-    batch.readPoints.push({
-      operationCount: batch.operations.length,
-      read: (isExact) => this.#host.consistency.computeHash(this.#peer, region, command, isExact && !isReplayed),
-    });
+    batch.addBarrier(() => this.#host.consistency.computeHash(this.#peer, region, command, !isReplayed));
   }
 
   #applyPrepareMerge(state: MergeState, proposal: Proposal | undefined, batch: ApplyBatch): void {

@@ -57,6 +57,7 @@ export interface PeerHost<P> {
     /** See `RegionKv.waitForBulkCapacity`. */
     readonly room: { waitForCapacity(): Promise<void> | undefined };
     readonly throttle: WriteThrottle;
+    destroyRange(range: KeyRange, done: (error: unknown) => void): void;
     /** Sends Raft messages directly, bypassing Raft's own queue. */
     send(peer: P, messages: readonly Message[]): void;
     /** Marks a peer whose committed entries wait for another replica. It is retried in every round. */

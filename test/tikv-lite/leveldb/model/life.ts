@@ -53,7 +53,7 @@ export class Life {
     'read snapshot': [5, () => this.#readSnapshot()],
     flush: [3, () => this.#start(this.#flush(this.#options.random.below(2) === 0))],
     compact: [1, () => this.#start(this.#compact())],
-    'destroy range': [1, () => this.#destroyRange()],
+    'destroy range': [3, () => this.#destroyRange()],
     'arm fault': [3, () => this.#armFault()],
     recover: [6, () => this.#recover()],
     settle: [4, () => Promise.all(this.#running)],
@@ -179,7 +179,7 @@ export class Life {
     const { engine, history } = this.#options;
     const { lastWrite } = history;
     const isDone = await this.#succeeds(() => engine.flush({ keepsTransient }));
-    if (isDone) history.acknowledge(lastWrite, keepsTransient ? 'disk' : 'disk with transient keys');
+    if (isDone) history.acknowledge(lastWrite, keepsTransient ? 'disk' : 'disk with range deletions');
     return isDone;
   }
 
@@ -189,20 +189,11 @@ export class Life {
     return this.#succeeds(() => engine.compactRange!(start, end));
   }
 
-  /** The deletion is not atomic, so it is repeated until it is complete and durable. */
-  async #destroyRange(): Promise<void> {
+  #destroyRange(): void {
     const { engine, history, workload } = this.#options;
     const range = workload.boundedRange();
-    // A scan that overlaps it in time could see a part of the range.
-    await Promise.all(this.#running);
-    await this.#recover();
-    const pairs = history.current.scan(range, Number.POSITIVE_INFINITY, false);
-    history.write(pairs.map(({ key }) => ({ kind: 'delete', key })));
-    for (let attempt = 0; attempt < MAX_RECOVERY_ATTEMPTS; attempt++) {
-      if ((await this.#succeeds(() => engine.destroyRange(range))) && (await this.#flush(false))) return;
-      if (engine.state !== 'open') await engine.recover();
-    }
-    assert.fail(`a range cannot be destroyed: ${engine.failure?.message}`);
+    history.destroyRange(range);
+    this.#start(this.#succeeds(() => engine.destroyRange(range)));
   }
 
   #armFault(): void {
@@ -219,7 +210,7 @@ export class Life {
       const { lastWrite } = history;
       const recovered = engine.recover();
       if (random.below(2) === 0) this.#write(workload.write());
-      if (await recovered) history.acknowledge(lastWrite, 'disk with transient keys');
+      if (await recovered) history.acknowledge(lastWrite, 'disk with range deletions');
     }
   }
 }
