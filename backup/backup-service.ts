@@ -36,7 +36,7 @@ import {
   type TargetOptions,
 } from '../sql/index.ts';
 import { TransactionError } from '../tikv-lite/index.ts';
-import { DamagedBackupError, rethrowAsDamagedBackup } from './copied-file.ts';
+import { DamagedBackupError } from './copied-file.ts';
 import { historyOf, readHistory, wholeBackupsOf, withoutBackup } from './history.ts';
 import { type Job, JobHistory } from './job-history.ts';
 import { createMarker, type Manifest, requireMarker } from './layout.ts';
@@ -329,7 +329,7 @@ export class BackupService implements Backups {
     const copiedMs = Math.min(takenMs - (manifest.clockSkewMs ?? 0), correctedMs);
     const newestMs = Math.max(copiedMs, log === undefined ? 0 : uploadedUpToWallTime(log.to));
     await this.#advanceTimestampOracle(newestMs + 1, warn);
-    await restoreSnapshot(job).catch(rethrowAsDamagedBackup(manifest));
+    await restoreSnapshot(job);
     await recordRestore(job.storage, job.target, manifest.serverUuid);
     const adopted = manifest.log?.gtids ?? '';
     if (this.#options.binlog !== undefined && adopted !== '') await adoptGtids(sql, adopted);

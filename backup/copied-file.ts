@@ -43,19 +43,20 @@ export async function* blocksOf(
 
 /**
  * Yields the pairs of a file that are inside `ranges`, which are disjoint and in key order. It reads only the blocks that
- * can contain them, unless the block index is damaged or the backup is too old to have one. `share` is the fraction
- * of those blocks that has been read, or 0 without an index.
+ * can contain them, unless `readsWholeFile` is set, the block index is damaged or the backup is too old to have one.
+ * `share` is the fraction of that work that is done.
  */
 export async function* pairsInKeyRanges(
   target: BackupTarget,
   manifest: Manifest,
   file: BackupDataFile,
   ranges: readonly KeyRange[],
+  { readsWholeFile = false }: { readonly readsWholeFile?: boolean | undefined } = {},
 ): AsyncGenerator<{ readonly pairs: readonly KvPair[]; readonly share: number }> {
   const wanted = rangesWithin(rangeOf(file), ranges);
   if (wanted.length === 0) return;
   const name = `${folderOf(manifest)}/${file.file}`;
-  const index = await readIndex(target, name).catch(UnreadableFileError.ignore);
+  const index = readsWholeFile ? undefined : await readIndex(target, name).catch(UnreadableFileError.ignore);
   if (index !== undefined && index.checksum !== file.checksum)
     throw new UnreadableFileError(`the index of ${target.url}/${name} does not match its manifest: use another backup`);
   const overlapping = index?.blocks.filter(({ key }, at, all) => {
@@ -63,13 +64,18 @@ export async function* pairsInKeyRanges(
     return rangesWithin(keys, wanted).length > 0;
   });
   const blocks = overlapping === undefined ? blocksOf(target, manifest, file) : readGivenBlocks(target, overlapping);
-  let count = 0;
+  let [blockCount, pairCount] = [0, 0];
   for await (const block of blocks) {
-    const pairs = pairsOf(block).filter(({ key }) => {
+    const all = pairsOf(block);
+    pairCount += all.length;
+    const pairs = all.filter(({ key }) => {
       const range = wanted[partitionPoint(0, wanted.length, (at) => isBelow(wanted[at] as KeyRange, key))];
       return range !== undefined && range.start <= key;
     });
-    yield { pairs, share: overlapping === undefined ? 0 : ++count / overlapping.length };
+    yield {
+      pairs,
+      share: overlapping === undefined ? pairCount / Math.max(1, file.pairs) : ++blockCount / overlapping.length,
+    };
   }
 }
 

@@ -15,6 +15,11 @@ export { gatewayRecords, type SequencerEndpoint } from './coordination/membershi
 export type { JobLease, JobLeases } from './coordination/membership/job-lease.ts';
 export { generatedKeyOf } from './execution/ddl/compatibility/generated-key.ts';
 export { addedPrimaryKeyParts } from './execution/ddl/compatibility/logged-primary-key.ts';
+export {
+  restoreCluster,
+  restoredMetadataRanges,
+  whyClusterNotEmpty,
+} from './execution/ddl/recovery/restored-cluster.ts';
 export { showCreateTable } from './execution/ddl/show-create.ts';
 export { READS_TEMPORARY_TABLES_FLAG } from './execution/ddl/statement-job.ts';
 export { decodeRecord } from './metadata/json-records.ts';
@@ -112,16 +117,10 @@ export {
 export { decodeDatabase, decodeTable, encodeTable } from './schema/catalog/meta-json.ts';
 export {
   disableTtl,
-  isSchemaKey,
-  lastGlobalIdIn,
   persistedSettingKeyRanges,
-  reserveTableIds,
-  restoreSchema,
   restoreSettings,
   resumeEvents,
   suspendEvents,
-  tableNameIn,
-  whyClusterNotEmpty,
 } from './schema/catalog/restored-schema.ts';
 export { sideLogUuid } from './schema/catalog/side-logs.ts';
 export { hasShoalData, hasTidbData } from './schema/catalog/tidb-data.ts';

@@ -24,11 +24,6 @@ import { type LogToReplay, logBetween } from '../log-cursor.ts';
 import { applyBackedUpLog } from '../replay.ts';
 import type { RestoreJob } from '../restore.ts';
 import type { RestorePlan } from '../restore-plan.ts';
-import { timeText } from '../time-text.ts';
-import { type ChainObjects, findLastMoments } from './last-moments.ts';
-import { NeededTables } from './needed-tables.ts';
-import { neededTablesFilter } from './needed-tables-filter.ts';
-import { type ScratchOptions, withScratchServer } from './scratch-server.ts';
 import {
   backupSource,
   copyTables,
@@ -36,7 +31,12 @@ import {
   readAll,
   type SourceOptions,
   snapshotSource,
-} from './table-copy.ts';
+} from '../table-copy.ts';
+import { timeText } from '../time-text.ts';
+import { type ChainObjects, findLastMoments } from './last-moments.ts';
+import { NeededTables } from './needed-tables.ts';
+import { neededTablesFilter } from './needed-tables-filter.ts';
+import { type ScratchOptions, withScratchServer } from './scratch-server.ts';
 
 export async function restoreObjects(
   job: RestoreJob,

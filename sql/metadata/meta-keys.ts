@@ -92,6 +92,8 @@ export function policyKey(id: number): Key {
   return hashKey('Policies', `Policy:${id}`);
 }
 
+export const eventTimesRange: KeyRange = prefixRange(hashPrefix('EventTimes'));
+
 /** The key of the time, in seconds, at which a scheduled event was last due. */
 export function eventLastDueKey(id: number): Key {
   return hashKey('EventTimes', `Event:${id}`);

@@ -31,11 +31,15 @@ import { type Reader, rangeContains } from '../../tikv-lite/index.ts';
 import { encodeCounter, encodeRecord, parseCounter } from '../metadata/json-records.ts';
 import {
   discardedRanges,
+  endedJobs,
   oldestVersionKey,
   parseSchemaKey,
+  recycleBin,
   runningJobs,
+  schemaDiffs,
   schemaTimeKey,
   schemaVersionKey,
+  schemaVersionTimesRange,
   tableKey,
   tableRowCountKey,
   tableRowCountsRange,
@@ -47,7 +51,6 @@ import { pagesOf, scanAll } from '../metadata/range-scans.ts';
 import { BackedUpSchema, dataRanges } from './catalog/backed-up-schema.ts';
 import { allTables } from './catalog/catalog-snapshot.ts';
 import { encodeTable } from './catalog/meta-json.ts';
-import { SCHEMA_HISTORY_RANGES } from './catalog/restored-schema.ts';
 import { collectTableStatistics } from './statistics/collect-table.ts';
 import { decodeTableStatistics, encodeTableStatistics, keyTypeOf } from './statistics/collected-table.ts';
 import { requestedBuckets } from './statistics/histogram.ts';
@@ -61,7 +64,10 @@ const RELAY_LOGS = prefixRange(keyOf('mshoal:replica:relay:'));
 /** These records describe past or unfinished work, and may quote its statements, rows or errors. */
 const WORK_RECORDS = ['binlog:notes', 'binlog:order', 'hidden-table', 'replica:report', 'ttl', 'xa'];
 const OMITTED_METADATA = [
-  ...SCHEMA_HISTORY_RANGES,
+  endedJobs,
+  recycleBin,
+  schemaDiffs,
+  schemaVersionTimesRange,
   discardedRanges,
   runningJobs,
   unfinishedTableCopiesRange,

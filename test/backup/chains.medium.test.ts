@@ -248,34 +248,3 @@ for (const [alter, isKilled] of [
     for (const sql of ['SHOW CREATE TABLE d.t', 'SELECT * FROM d.t', 'CHECK TABLE d.t'])
       assert.deepEqual(await fresh.rows(sql), await source.rows(sql));
   });
-
-test('tables that a server dropped before a restore do not take restored rows with them', async (context) => {
-  const { fresh } = await open(context, insert(1), FULL);
-  await run(
-    fresh,
-    'CREATE DATABASE trial',
-    'CREATE TABLE trial.t (id INT)',
-    'INSERT INTO trial.t VALUES (7)',
-    'DROP DATABASE trial',
-    "RESTORE DATABASE * FROM '/b'",
-  );
-  await fresh.layer.catalog.discarded.collect();
-  assert.deepEqual(await fresh.rows(IDS), ['1']);
-});
-
-test('a restore, even after a failed one, destroys no range that it writes, which a replay of the Raft log would empty', async (context) => {
-  const { disk, fresh } = await open(context, ONLINE_ROWS, `${FULL} COMPRESSION_LEVEL = 0`);
-  const destroy = context.mock.method(fresh.layer.catalog.storage, 'destroyRange');
-  const path = `/b/copies/${await disk.list('/b/copies')}/000001.data`;
-  const intact = Buffer.from((await disk.readFile(path)) ?? []);
-  // Only the end block is damaged, so the rows have been written when the restore fails.
-  await disk.replaceFile(path, Buffer.concat([intact.subarray(0, -1), Buffer.of(~intact.readInt8(intact.length - 1))]));
-  assert.match(await refusal(fresh, "RESTORE DATABASE * FROM '/b'"), /is damaged/);
-  assert.equal(await fresh.countKeys('t'), 0);
-  await disk.replaceFile(path, intact);
-  await run(fresh, "RESTORE DATABASE * FROM '/b'");
-  assert.deepEqual(
-    [await fresh.rows('SELECT COUNT(*) FROM d.t'), destroy.mock.callCount()],
-    [[`${MIN_ROWS_FOR_ONLINE_DDL}`], 0],
-  );
-});

@@ -43,12 +43,12 @@ import { decodeDatabase, decodeTable } from './meta-json.ts';
 import { readDatabases } from './schema-loader.ts';
 import type { CatalogDatabase } from './versions/databases.ts';
 
-function rangeOfKey(key: Key): KeyRange {
+export function rangeOfKey(key: Key): KeyRange {
   return { start: key, end: nextKey(key) };
 }
 
 /** Sorts ranges that are either disjoint or equal, and removes the duplicates. */
-function inKeyOrder(ranges: readonly KeyRange[]): readonly KeyRange[] {
+export function inKeyOrder(ranges: readonly KeyRange[]): readonly KeyRange[] {
   const distinct = new Map(ranges.map((range) => [range.start, range]));
   return [...distinct.values()].sort((left, right) => (left.start < right.start ? -1 : 1));
 }

@@ -5,8 +5,9 @@
  * or copy must be abandoned.
  */
 
-import { type KeyRange, PeriodicTask, type TableId, type Timers } from '../../../base/index.ts';
+import { type KeyRange, PeriodicTask, reportIfBug, type TableId, type Timers } from '../../../base/index.ts';
 import { type TableInfo, tableRange } from '../../../engine/index.ts';
+import type { TableWait } from '../../coordination/locks/metadata-locks.ts';
 import { decodeRecord, encodeRecord } from '../../metadata/json-records.ts';
 import { unfinishedCopyKey, unfinishedTableCopiesRange } from '../../metadata/meta-keys.ts';
 import { scanLatest } from '../../metadata/range-scans.ts';
@@ -52,6 +53,23 @@ export class UnfinishedChanges {
 
   start(): void {
     this.#cleanupTask.startNow();
+  }
+
+  /**
+   * Runs `fill`, which makes copies that belong to no existing table. It registers them under `owner`, an id without a
+   * table, whose lock shows that this process is alive. The copies that it has not ended when it returns are discarded.
+   */
+  async withNewCopies<T>(wait: TableWait, fill: (owner: number) => Promise<T>): Promise<T> {
+    const owner = await this.#catalog.changeSchema((schema) => schema.reserveId());
+    return this.#catalog.withExclusiveTableLocks([owner], wait, async () => {
+      try {
+        return await fill(owner);
+      } finally {
+        // This is safe after a commit of unknown outcome, which ends the copies if it succeeds. If it fails, a later round
+        // does it.
+        await this.cleanUpTable(owner).catch(reportIfBug);
+      }
+    });
   }
 
   /** Cleans up after all interrupted changes, including imports. */

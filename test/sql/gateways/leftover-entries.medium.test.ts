@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { copyTables, snapshotSource } from '../../../backup/partial/table-copy.ts';
+import { copyTables, snapshotSource } from '../../../backup/table-copy.ts';
 import { defined, keyOf, prefixRange, SeededRandom } from '../../../base/index.ts';
 import { hasLeftovers, tableIdOfKey, tableRange } from '../../../engine/index.ts';
 import { scanAll, scanLatest } from '../../../sql/metadata/range-scans.ts';

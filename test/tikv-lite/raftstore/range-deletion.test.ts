@@ -44,9 +44,9 @@ test('a follower that applies a range deletion and later writes together keeps t
 
 test('writes neither wait for a range deletion nor are deleted by it, also when the log is replayed', async (context) => {
   const { path, remove } = await temporaryDirectory();
-  context.after(remove);
   const [directory, crashed] = [join(path, 'running'), join(path, 'crashed')];
   const store = await openStore(realEnv, { directory });
+  context.after(() => store.close().then(remove));
   const region = defined(store.regionOf(keyOf('k')), 'the only region');
   await fill(region);
   const deleted = region.destroyRange(RANGE).then(() => 'the deletion');
@@ -55,7 +55,6 @@ test('writes neither wait for a range deletion nor are deleted by it, also when 
   await deleted;
   // The copy has no checkpoint, as after kill -9.
   await cp(directory, crashed, { recursive: true, filter: (file) => !file.endsWith('LOCK') });
-  await store.close();
   for (const start of ['the replay', 'the next start']) {
     const restarted = await openStore(realEnv, { directory: crashed });
     const rows = readable(await restarted.engine.scan(ALL_ROWS, 10, false));

@@ -4,21 +4,16 @@
  * that `UnfinishedChanges` deletes their rows if this process dies.
  */
 
-import { defined, memoized, reportIfBug } from '../../../../base/index.ts';
-import { type DatabaseInfo, sqlErrors, stableTableId, type TableInfo, tableRanges } from '../../../../engine/index.ts';
+import { defined, memoized } from '../../../../base/index.ts';
+import { type DatabaseInfo, sqlErrors, stableTableId, type TableInfo } from '../../../../engine/index.ts';
 import { quoteIdentifier } from '../../../../parser/index.ts';
-import { readStoredValues } from '../../../coordination/ids/stored-counter.ts';
-import { unfinishedCopyKey } from '../../../metadata/meta-keys.ts';
 import { BackedUpSchema, type SelectedObjects, selectObjectsByName } from '../../../schema/catalog/backed-up-schema.ts';
 import type { SchemaEdit } from '../../../schema/catalog/catalog.ts';
 import type { CatalogSnapshot } from '../../../schema/catalog/catalog-snapshot.ts';
-import { destroyImmediately } from '../../../schema/catalog/discarded-ranges.ts';
 import { JobRecorder } from '../../../schema/catalog/job-recorder.ts';
 import { readPolicies } from '../../../schema/catalog/policy-store.ts';
-import { checkTablesSupported } from '../../../schema/catalog/restored-schema.ts';
-import { beginTableCopy, endTableCopy } from '../../../schema/catalog/unfinished-changes.ts';
+import { beginTableCopy } from '../../../schema/catalog/unfinished-changes.ts';
 import { withNewPhysicalIds } from '../../../schema/partition/new-ranges.ts';
-import { lastUsedId } from '../../../schema/table/resume-ids.ts';
 import type { BackupContents, ObjectName } from '../../../statement/backups.ts';
 import type { ProgramInfo } from '../../../statement/program-info.ts';
 import { renamedTable } from '../constraint-names.ts';
@@ -29,6 +24,7 @@ import { ddlSessionSettings } from '../statement-job.ts';
 import { checkTableName } from '../table-definition.ts';
 import { withDatabaseRenamed } from './moved-definitions.ts';
 import { PROGRAM_PRIVILEGES, SchemaObjectRecovery, withEventDisabled, withTriggerTable } from './recovery.ts';
+import { checkTablesSupported, claimRestoredCopies, copyRestoredRows, writeIdCounters } from './restored-tables.ts';
 
 /** A database or table in the backup, and the name under which it is restored. */
 export interface RestoredItem {
@@ -123,57 +119,32 @@ export class ObjectRestore {
       .catch((error: unknown) => {
         if (!(error instanceof DryRunRollback)) throw error;
       });
-    // The copies belong to an id without a table. The lock on it shows that their process is alive.
-    const owner = await catalog.changeSchema((schema) => schema.reserveId());
     const { timeoutMs, checkInterrupted } = serverLockWaitOf(this.#context.statement);
-    await catalog.withExclusiveTableLocks([owner], { timeoutMs, checkInterrupted }, async () => {
-      try {
-        const { items, ids } = await catalog.changeSchema((schema) => {
-          const ids: number[] = [];
-          return { items: place(() => beginTableCopy(schema, owner, ids)), ids };
-        });
-        const rows = await this.#copyRows(items);
-        await this.#publishRestoredObjects(items, ids);
-        for (const [id, count] of rows) catalog.statistics.add(id, count);
-      } catch (error) {
-        // This discards the copies only if they are still unfinished, so it is safe after a commit of unknown outcome.
-        // If it fails too, a later round of `UnfinishedChanges` does it.
-        await catalog.unfinished.cleanUpTable(owner).catch(reportIfBug);
-        throw error;
-      }
+    await catalog.unfinished.withNewCopies({ timeoutMs, checkInterrupted }, async (owner) => {
+      const { items, ids } = await catalog.changeSchema((schema) => {
+        const ids: number[] = [];
+        return { items: place(() => beginTableCopy(schema, owner, ids)), ids };
+      });
+      const tables = items.flatMap(({ contents, selection, copies }) =>
+        selection.tables.map((from, at) => ({ contents, from, to: copies[at] as TableInfo })),
+      );
+      const rows = await copyRestoredRows(catalog, tables, async (copies) => {
+        const counts = new Map<number, number>();
+        for (const contents of new Set(copies.map((copy) => copy.contents)))
+          for (const [id, count] of await contents.copy(copies.filter((copy) => copy.contents === contents)))
+            counts.set(id, count);
+        return counts;
+      });
+      await this.#publishRestoredObjects(items, ids);
+      for (const [id, count] of rows) catalog.statistics.add(id, count);
     });
-  }
-
-  async #copyRows(items: readonly RestoreItem[]): Promise<ReadonlyMap<number, number>> {
-    const copies = items.flatMap(({ contents, selection, copies }) =>
-      selection.tables.flatMap((from, at) =>
-        from.view === undefined ? { contents, from, to: copies[at] as TableInfo } : [],
-      ),
-    );
-    try {
-      const counts = new Map<number, number>();
-      for (const contents of new Set(copies.map((copy) => copy.contents)))
-        for (const [id, count] of await contents.copy(copies.filter((copy) => copy.contents === contents)))
-          counts.set(id, count);
-      return counts;
-    } catch (error) {
-      // Discarded ranges would keep their space until garbage collection.
-      const ranges = copies.flatMap(({ to }) => tableRanges(to));
-      await destroyImmediately(this.#context.catalog.storage, ranges);
-      throw error;
-    }
   }
 
   async #publishRestoredObjects(items: readonly RestoreItem[], ids: readonly number[]): Promise<void> {
     const { catalog, statement } = this.#context;
     const { warnings } = await catalog.locks.serverLocks.runDdl(serverLockWaitOf(statement), () =>
       changeSchema(this.#context, async (schema) => {
-        const registered = await schema.transaction.batchGet(ids.map(unfinishedCopyKey));
-        if (registered.size < ids.length)
-          throw sqlErrors.restoreFailed(
-            'this gateway lost contact with the cluster, which discarded the rows: try again',
-          );
-        for (const id of ids) endTableCopy(schema, id);
+        await claimRestoredCopies(schema, ids);
         return this.#addAllToSchema(schema, items);
       }),
     );
@@ -201,7 +172,7 @@ export class ObjectRestore {
           ...recovery.asRecreatedTable(copies[at] as TableInfo),
           identity: undefined,
         });
-        await writeIdCounters(this.#context, schema, backup, { before, table });
+        await writeIdCounters(this.#context.catalog, schema, backup, { from: before, to: table });
         byIdentity.set(stableTableId(before), table);
         tables.push(table);
       }
@@ -267,16 +238,4 @@ export class ObjectRestore {
 function mayReferenceDatabase(text: string, database: string): boolean {
   const name = database.replace(/[^\p{L}\p{N}]/gu, '.');
   return new RegExp(`(?<![\\w$])${name}[\`"]?\\s*\\.`, 'u').test(text);
-}
-
-/** Continues the table's row ids and AUTO_INCREMENT values where the backed-up table stood. */
-async function writeIdCounters(
-  { catalog: { ids } }: DdlContext,
-  schema: SchemaEdit,
-  backup: BackedUpSchema,
-  { before, table }: { readonly before: TableInfo; readonly table: TableInfo },
-): Promise<void> {
-  const { autoIncrement: stored, rowId, mark } = await readStoredValues(backup, before);
-  const autoIncrement = mark === undefined ? stored : await lastUsedId(schema.transaction, table, stored, mark);
-  await ids.set(schema, table, { autoIncrement, rowId });
 }

@@ -1,14 +1,6 @@
-/** Copies the rows and index entries of single tables out of a backup or a scratch server, under new table ids. */
+/** Copies the rows and index entries of tables out of a backup or a scratch server, under new table ids. */
 
-import {
-  appendTo,
-  bytesOfPairs,
-  defined,
-  type Key,
-  type KeyRange,
-  type KvPair,
-  type TableId,
-} from '../../base/index.ts';
+import { appendTo, bytesOfPairs, defined, type Key, type KeyRange, type KvPair, type TableId } from '../base/index.ts';
 import {
   isRecordKey,
   keyRangeTableIds,
@@ -17,15 +9,15 @@ import {
   tablePrefix,
   withEntryPartition,
   withTablePrefix,
-} from '../../engine/index.ts';
-import { dataRanges, pagesOf, type RestoredTableMapping } from '../../sql/index.ts';
-import type { Reader } from '../../tikv-lite/index.ts';
-import { pairsInKeyRanges, rethrowAsDamagedBackup } from '../copied-file.ts';
-import type { Manifest } from '../layout.ts';
-import { rangeOf, rangesWithin } from '../plan.ts';
-import { type RestoreDestination, splitAndScatterRegions, writeRows } from '../restore.ts';
-import type { BackupTarget } from '../target.ts';
-import { type JobControl, WorkerPool } from '../worker-pool.ts';
+} from '../engine/index.ts';
+import { dataRanges, pagesOf, type RestoredTableMapping } from '../sql/index.ts';
+import type { ClusterView, Reader, Storage } from '../tikv-lite/index.ts';
+import { pairsInKeyRanges, rethrowAsDamagedBackup } from './copied-file.ts';
+import type { Manifest } from './layout.ts';
+import { rangeOf, rangesWithin } from './plan.ts';
+import type { BackupTarget } from './target.ts';
+import { type JobControl, WorkerPool } from './worker-pool.ts';
+import { writeRows } from './write-rows.ts';
 
 const KV_PAIRS_PER_PAGE = 4096;
 
@@ -40,6 +32,8 @@ export interface PairSource {
 export interface SourceOptions extends Pick<JobControl, 'concurrency' | 'progress'> {
   /** Yields to other work, and throws if the restore was interrupted. */
   pace(): Promise<void> | undefined;
+  /** Reads a backup's files from start to end, which is faster if nearly all their blocks are needed. */
+  readonly readsWholeFile?: boolean;
 }
 
 export function backupSource(target: BackupTarget, manifest: Manifest, options: SourceOptions): PairSource {
@@ -53,7 +47,7 @@ export function backupSource(target: BackupTarget, manifest: Manifest, options: 
       await workers
         .run(needed, options.concurrency, async (file) => {
           let counted = 0;
-          for await (const { pairs, share } of pairsInKeyRanges(target, manifest, file, ranges)) {
+          for await (const { pairs, share } of pairsInKeyRanges(target, manifest, file, ranges, options)) {
             await take(pairs);
             bytes += bytesOfPairs(pairs);
             [readFiles, counted] = [readFiles + share - counted, share];
@@ -95,19 +89,25 @@ interface Destination {
   readonly copy: RestoredTableMapping;
   readonly id: TableId;
   readonly prefix: Key;
+  readonly oldPrefix: Key;
 }
 
 /** The new key ranges must never have been written. Returns the number of rows of each copy, by its id. */
 export async function copyTables(
   source: PairSource,
-  { storage, cluster }: Pick<RestoreDestination, 'storage'> & Partial<Pick<RestoreDestination, 'cluster'>>,
+  { storage, cluster }: { readonly storage: Storage; readonly cluster?: ClusterView },
   copies: readonly RestoredTableMapping[],
 ): Promise<ReadonlyMap<number, number>> {
   const destinations = new Map<number | undefined, Destination>();
   for (const copy of copies) {
     const oldIds = keyRangeTableIds(copy.from);
     for (const [at, id] of keyRangeTableIds(copy.to).entries())
-      destinations.set(oldIds[at], { copy, id, prefix: tablePrefix(id) });
+      destinations.set(oldIds[at], {
+        copy,
+        id,
+        prefix: tablePrefix(id),
+        oldPrefix: tablePrefix(oldIds[at] as TableId),
+      });
   }
   // The entries of a global index contain the ids of partitions, which can also change their order. Those of removed
   // partitions are left out.
@@ -128,15 +128,24 @@ export async function copyTables(
   ranges.sort((left, right) => (left.start < right.start ? -1 : 1));
   await source.read(ranges, async (page) => {
     const groups = new Map<Destination, KvPair[]>();
+    let destination: Destination | undefined;
     for (const { key, value } of page) {
-      const destination = destinations.get(tableIdOfKey(key)) as Destination;
+      if (destination === undefined || !key.startsWith(destination.oldPrefix))
+        destination = destinations.get(tableIdOfKey(key)) as Destination;
       appendTo(groups, destination, { key: withTablePrefix(destination.prefix, key), value });
     }
     for (const [{ copy, id }, pairs] of groups) {
       const isGlobal = id === copy.to.id && copy.to.partitioning !== undefined;
-      await writeRows(storage, isGlobal ? withNewPartitions(copy, pairs) : pairs, () => copy.from.name);
+      await writeRows(storage, isGlobal ? withNewPartitions(copy, pairs) : pairs, copy.from.name);
       counts.set(copy.to.id, (counts.get(copy.to.id) ?? 0) + pairs.filter(({ key }) => isRecordKey(key)).length);
     }
   });
   return counts;
+}
+
+/** Pre-splits and scatters regions, so that all stores share the writes from the start. */
+async function splitAndScatterRegions(cluster: ClusterView, boundaries: readonly Key[]): Promise<void> {
+  if (boundaries.length === 0 || (await cluster.stores()).length < 2) return;
+  const { regionIds } = await cluster.split(boundaries);
+  await cluster.scatter(regionIds);
 }

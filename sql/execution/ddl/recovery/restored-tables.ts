@@ -1,0 +1,75 @@
+/**
+ * The steps that every restore takes for its tables. A restored table always gets new ids, so nothing that refers to an
+ * earlier table, such as a pending range deletion or a cache, can reach it.
+ */
+
+import {
+  hasLeftovers,
+  isGlobalIndex,
+  isVector,
+  sqlErrors,
+  type TableInfo,
+  tableRanges,
+} from '../../../../engine/index.ts';
+import { readStoredValues } from '../../../coordination/ids/stored-counter.ts';
+import { unfinishedCopyKey } from '../../../metadata/meta-keys.ts';
+import { type BackedUpSchema, hasCollationKeys, hasPaddedBounds } from '../../../schema/catalog/backed-up-schema.ts';
+import type { Catalog, SchemaEdit } from '../../../schema/catalog/catalog.ts';
+import { destroyImmediately } from '../../../schema/catalog/discarded-ranges.ts';
+import { endTableCopy } from '../../../schema/catalog/unfinished-changes.ts';
+import { lastUsedId } from '../../../schema/table/resume-ids.ts';
+import type { RestoredTableMapping } from '../../../statement/backups.ts';
+
+/** Writes the rows of the tables under their new ids, and returns the number of rows by id. */
+export type RowCopier<T = RestoredTableMapping> = (copies: readonly T[]) => Promise<ReadonlyMap<number, number>>;
+
+/** Calls `copy` for the tables that are not views. */
+export async function copyRestoredRows<T extends RestoredTableMapping>(
+  { storage }: Catalog,
+  tables: readonly T[],
+  copy: RowCopier<T>,
+): Promise<ReadonlyMap<number, number>> {
+  const copies = tables.filter(({ from }) => from.view === undefined);
+  try {
+    return await copy(copies);
+  } catch (error) {
+    // Discarded ranges would keep their space until garbage collection.
+    const ranges = copies.flatMap(({ to }) => tableRanges(to));
+    await destroyImmediately(storage, ranges);
+    throw error;
+  }
+}
+
+/** Ends the copies in the change that publishes them. Throws 8125 if another server has discarded them. */
+export async function claimRestoredCopies(schema: SchemaEdit, ids: readonly number[]): Promise<void> {
+  const registered = await schema.transaction.batchGet(ids.map(unfinishedCopyKey));
+  if (registered.size < ids.length)
+    throw sqlErrors.restoreFailed('this gateway lost contact with the cluster, which discarded the rows: try again');
+  for (const id of ids) endTableCopy(schema, id);
+}
+
+/** Continues the table's row ids and AUTO_INCREMENT values where the backed-up table stood. */
+export async function writeIdCounters(
+  { ids }: Catalog,
+  schema: SchemaEdit,
+  backup: BackedUpSchema,
+  { from, to }: RestoredTableMapping,
+): Promise<void> {
+  const { autoIncrement: stored, rowId, mark } = await readStoredValues(backup, from);
+  const autoIncrement = mark === undefined ? stored : await lastUsedId(schema.transaction, to, stored, mark);
+  await ids.set(schema, to, { autoIncrement, rowId });
+}
+
+/** Throws 1235 if some server would misread the global indexes, vectors, partition bounds or keys of the tables. */
+export async function checkTablesSupported({ features }: Catalog, tables: readonly TableInfo[]): Promise<void> {
+  if (tables.some(({ indexes }) => indexes.some(isGlobalIndex)) && !(await features.isActive('global-indexes')))
+    throw sqlErrors.notSupportedYet('RESTORE of a global index before all servers are upgraded');
+  if (tables.some(({ columns }) => columns.some(isVector)) && !(await features.isActive('vectors')))
+    throw sqlErrors.notSupportedYet('RESTORE of a VECTOR column before all servers are upgraded');
+  if (tables.some(hasLeftovers) && !(await features.isActive('leftover-entries')))
+    throw sqlErrors.notSupportedYet('RESTORE of a partly removed partition before all servers are upgraded');
+  if (tables.some(hasPaddedBounds) && !(await features.isActive('padded-keys')))
+    throw sqlErrors.notSupportedYet('RESTORE of range partitions on padded strings before all servers are upgraded');
+  if (tables.some(hasCollationKeys) && !(await features.isActive('collation-keys')))
+    throw sqlErrors.notSupportedYet('RESTORE of string keys of format 2 before all servers are upgraded');
+}
