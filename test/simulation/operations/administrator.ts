@@ -53,6 +53,8 @@ export class Administrator {
   readonly #drained = new Set<StoreId>();
   /** Replaced stores are gone with their replicas, even if a request to drain them completes later. */
   readonly #replaced = new Set<StoreId>();
+  /** For each store, the requests to keep it, and how many of them were acknowledged. */
+  readonly #keeps = new Map<StoreId, { asked: number; acknowledged: number }>();
   #safePoint = NO_TS;
 
   constructor(cluster: ClusterWorld, range: { readonly start: Key; readonly end: Key }) {
@@ -128,12 +130,8 @@ export class Administrator {
         return true;
       case 'drain-store':
         return await this.#drain(store);
-      case 'keep-store': {
-        const [drained] = this.#drained;
-        if (drained === undefined) return false;
-        this.#drained.delete(drained);
-        return await this.#ask({ kind: 'keep-store', storeId: drained });
-      }
+      case 'keep-store':
+        return await this.#keep();
       case 'replace-store':
         return this.#replace(store);
       case 'hand-over':
@@ -190,9 +188,24 @@ export class Administrator {
     return true;
   }
 
+  /** PD may apply two overlapping requests in either order, so a drain counts only if it follows every keep. */
   async #drain({ storeId }: StoreProcess): Promise<boolean> {
+    const earlierKeeps = this.#keeps.get(storeId)?.acknowledged ?? 0;
     await this.#pd.ask({ kind: 'remove-store', storeId });
-    if (!this.#replaced.has(storeId)) this.#drained.add(storeId);
+    const isLast = (this.#keeps.get(storeId)?.asked ?? 0) === earlierKeeps;
+    if (isLast && !this.#replaced.has(storeId)) this.#drained.add(storeId);
+    return true;
+  }
+
+  async #keep(): Promise<boolean> {
+    const [storeId] = this.#drained;
+    if (storeId === undefined) return false;
+    this.#drained.delete(storeId);
+    const keeps = this.#keeps.get(storeId) ?? { asked: 0, acknowledged: 0 };
+    this.#keeps.set(storeId, keeps);
+    keeps.asked++;
+    await this.#pd.ask({ kind: 'keep-store', storeId });
+    keeps.acknowledged++;
     return true;
   }
 
