@@ -130,6 +130,8 @@ export const FEATURES = {
   'ordered-range-deletion': 31,
   /** Backups and restores are stored as jobs of the cluster. */
   'backup-jobs': 31,
+  /** Commits and repeated lock requests name the locks that their transaction holds, and fail if one was lost. */
+  'held-lock-checks': 31,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

@@ -30,6 +30,7 @@ export {
   type DagSelect,
   type DagStream,
   DeadlockError,
+  LostLockError,
   type GarbageCollection,
   type LockOptions,
   type LockResult,

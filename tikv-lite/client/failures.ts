@@ -9,7 +9,7 @@ import type { OkOrFailed, RegionService } from '../txn/region-service.ts';
 import type { BackOff } from './back-off.ts';
 import { describeFailure } from './outage-causes.ts';
 import type { RegionRouter } from './region-router.ts';
-import { DeadlockError, TransactionError, type TransactionErrorKind } from './storage.ts';
+import { DeadlockError, LostLockError, TransactionError, type TransactionErrorKind } from './storage.ts';
 
 export type RetryableError = RegionError | StoreUnreachableError;
 
@@ -117,7 +117,7 @@ export function keyFailure(error: KeyError): TransactionError {
     case 'pessimistic-lock-not-found':
     case 'pessimistic-lock-rolled-back':
     case 'txn-lock-not-found':
-      return new TransactionError('aborted', `${error.kind}: the transaction lost its locks`, error.key);
+      return new LostLockError(`${error.kind}: the transaction lost its locks`, error.key);
     case 'key-too-large':
       return new TransactionError(
         'key-too-large',

@@ -651,6 +651,13 @@ export class BatchTooLargeError extends ExpectedError {
   }
 }
 
+/** The transaction no longer holds a lock that it was granted, so it cannot commit. */
+export class LostLockError extends TransactionError {
+  constructor(message: string, key: Key) {
+    super('aborted', message, key);
+  }
+}
+
 export class DeadlockError extends TransactionError {
   /** The start timestamps of the transactions that wait for each other. */
   readonly waitChain: readonly Ts[];

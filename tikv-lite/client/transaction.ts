@@ -298,8 +298,7 @@ export class ClientTransaction extends UnionReader implements Transaction {
 
   /** A holder of locks relies on them even if it writes nothing, so it is told if it has lost one. */
   #endWithoutWrites(): ValueOrPromise<void> {
-    const mayHaveLost =
-      this.mode === 'pessimistic' && this.#locks.locked !== undefined && this.#context.traits.mayLoseLocks;
+    const mayHaveLost = this.#locks.keyLocks?.mayHaveLostLocks === true;
     if (!mayHaveLost && this.#locks.rangeLocks?.needsValidation !== true) return this.rollback();
     return withCleanup(this.#locks.validate(mayHaveLost), () => this.rollback());
   }
@@ -356,6 +355,7 @@ export class ClientTransaction extends UnionReader implements Transaction {
       recordPrepared,
       movesNotes: !isPrepared && this.#context.traits.movesNotes && this.#locks.features.has('notes-beside-rows'),
       sharesKeys: this.#locks.sharesKeys,
+      requiresLocks: this.primary !== undefined && this.#locks.checksHeldLocks,
       checkInterrupted: this.#checkInterrupted,
       ranges: this.#locks.rangeLocks,
       references: this.#foreignKeyChecks?.needsValidation === true ? this.#foreignKeyChecks : undefined,

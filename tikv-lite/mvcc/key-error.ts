@@ -48,3 +48,8 @@ export type KeyError =
   /** Only TiKV limits the size of a key. It counts the encoded key, which is an eighth longer. */
   | { readonly kind: 'key-too-large'; readonly sizeBytes: number; readonly maxBytes: number }
   | { readonly kind: 'invalid-request'; readonly message: string };
+
+/** The error for a lock of any kind that a transaction should hold on the key, and does not. */
+export function lostLock(key: Key): KeyError {
+  return { kind: 'pessimistic-lock-not-found', key, reason: 'lock-missing' };
+}

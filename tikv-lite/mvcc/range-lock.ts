@@ -29,6 +29,19 @@ export interface RangeLock {
 export interface RangeRead {
   readonly range: KeyRange;
   readonly sinceTs: Ts;
+  /** If this is set, the transaction must also still hold the range in this mode. */
+  readonly mode?: RangeLockMode | undefined;
+}
+
+/** Joins the neighbours among reads in key order that differ only in their mode, and drops the modes. */
+export function joinReads(reads: readonly RangeRead[]): RangeRead[] {
+  const joined: RangeRead[] = [];
+  for (const { range, sinceTs } of reads) {
+    const last = joined.at(-1);
+    if (last?.sinceTs !== sinceTs || last.range.end !== range.start) joined.push({ range, sinceTs });
+    else joined[joined.length - 1] = { range: { start: last.range.start, end: range.end }, sinceTs };
+  }
+  return joined;
 }
 
 /** Returns the locks of a reader that has found `pairs`, in either order, and nothing else in the range. */

@@ -139,8 +139,10 @@ export const MAX_PENDING_READ_INDEXES = 1024;
 
 /** A peer that a leader has not heard of for so long is reported as down. */
 export const PEER_DOWN_AFTER_MS = 10_000;
-/** The longest that a leader waits for its observers before it transfers leadership. */
+/** Before it transfers leadership, a leader waits for its observers until no entry has been applied for this long. */
 export const HANDOVER_MS = 1000;
+/** It waits at most this many times as long, which is enough to write millions of locks. */
+export const MAX_HANDOVER_ROUNDS = 30;
 /** A leader does not transfer its leadership to a follower that takes longer to respond to a heartbeat. */
 export const TRANSFEREE_RESPONSE_MS = 1000;
 

@@ -25,6 +25,8 @@ import type { FlowMeter } from './peer/region-report.ts';
 import type { WriteThrottle } from './write-throttle.ts';
 
 export interface RegionKv {
+  /** The region is stopped for a merge, and its target may already be writing to the range. */
+  readonly isMerging?: boolean;
   readonly regionId: RegionId;
   readonly epoch: RegionEpoch;
   /** The region's range in user keys, while `region.range` is in region keys. It changes with `epoch.version`. */
@@ -93,7 +95,6 @@ export interface RegionReplica extends RegionKv {
   readonly isInstalling: boolean;
   /** The number of snapshot installations begun. An asynchronous read is valid only if this has not changed. */
   readonly installation: { readonly count: number };
-  /** The region is stopped for a merge, and its target may already be writing to the range. */
   readonly isMerging: boolean;
   /** No other replica can be leader while the lease lasts. */
   readonly hasLease: boolean;

@@ -41,6 +41,7 @@ export async function lockPessimistically(
       lockOnlyIfExists: request.lockOnlyIfExists,
       allowLockWithConflict,
       keepsPlace: request.keepsPlace,
+      isHeld: request.isHeld,
       attached: request.attached && attachedIntentsFromProto(request.attached),
       ...commonLockFields(request),
     };

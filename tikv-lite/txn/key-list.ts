@@ -34,6 +34,10 @@ export class KeyList {
     else if (key < chunk.least) chunk.least = key;
   }
 
+  has(key: Key): boolean {
+    return this.#chunks.some(({ keys, least, greatest }) => least <= key && key <= greatest && keys.includes(key));
+  }
+
   /** Returns the least key from `start` to below `end` for which `counts` is true. */
   first(start: Key, end: Key, counts?: (key: Key) => boolean): Key | undefined {
     let below = end;

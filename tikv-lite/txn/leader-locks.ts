@@ -53,7 +53,7 @@ export class LeaderLocks {
 
   /** Whether a leader transfer or a merge was announced. */
   get isHandingOver(): boolean {
-    return this.#pendingLeaderTransfers > 0;
+    return this.#pendingLeaderTransfers > 0 || this.#context.kv.isMerging === true;
   }
 
   lock(request: PessimisticLockRequest, waitMs: number): ValueOrPromise<PessimisticLockReply> {
@@ -79,7 +79,7 @@ export class LeaderLocks {
       (reader) =>
         this.#firstRangeLockConflict(keys, startTs) ??
         pessimisticLockAll(reader, this.#context.maxTs, request, {
-          isPersisted: this.#pendingLeaderTransfers > 0,
+          isPersisted: this.isHandingOver,
           areUntouched: this.#context.writes.newest.areWritesOlderThan(keys, startTs),
         }),
       toOkOrFailed,
@@ -187,7 +187,7 @@ export class LeaderLocks {
     if (result.kind === 'locked') {
       const holderTs = result.lock && this.#context.rangeTable.blockerOfWrite(request.key, request.startTs);
       if (holderTs !== undefined) return { kind: 'range-blocked', holderTs, exists: result.exists };
-      if (result.changes.locks.length > 0 && (this.#pendingLeaderTransfers > 0 || result.changes.operations.length > 0))
+      if (result.changes.locks.length > 0 && (this.isHandingOver || result.changes.operations.length > 0))
         return MUST_PERSIST_LOCK;
       for (const change of result.changes.locks) this.#context.locks.apply(change);
     }
@@ -228,14 +228,21 @@ export class LeaderLocks {
   }
 
   /**
-   * Persists the current pessimistic locks, and those taken in the next LEADER_TRANSFER_WINDOW_MS, so that they survive a leader
-   * transfer.
+   * Persists the current pessimistic locks, and those taken until LEADER_TRANSFER_WINDOW_MS after that, so that they
+   * survive a leader transfer.
    */
   async persist(): Promise<void> {
     this.#pendingLeaderTransfers++;
-    this.#context.timers.after(LEADER_TRANSFER_WINDOW_MS, () => {
-      this.#pendingLeaderTransfers--;
-    });
+    try {
+      await this.#persistCurrentLocks();
+    } finally {
+      this.#context.timers.after(LEADER_TRANSFER_WINDOW_MS, () => {
+        this.#pendingLeaderTransfers--;
+      });
+    }
+  }
+
+  async #persistCurrentLocks(): Promise<void> {
     const keys = [...this.#context.locks.pessimisticEntries()]
       .filter(([, lock]) => !isPersistedLock(lock))
       .map(([key]) => key);

@@ -7,6 +7,7 @@ import { chain, type Key, NO_TS, type Ts, type ValueOrPromise } from '../../base
 import { rangeContains } from '../kv/key-tree.ts';
 import type { Changes } from '../mvcc/changes.ts';
 import { keysLookedAt, type PrewriteRequest, type PrewriteResult, prewrite } from '../mvcc/commands/prewrite.ts';
+import { lostLock } from '../mvcc/key-error.ts';
 import type { MvccReader } from '../mvcc/reader.ts';
 import type { LatchTicket } from './latches.ts';
 import type { LeaderContext } from './leader-context.ts';
@@ -91,6 +92,9 @@ export class LeaderPrewrites {
     const writes = result.kind !== 'failed' && result.changes.operations.length > 0;
     const conflict = writes ? this.#context.rangeTable.firstBlockedWrite(keys, request.startTs) : undefined;
     if (conflict !== undefined) return { kind: 'failed', errors: [{ kind: 'range-locked', ...conflict }] };
+    const intents = writes ? request.heldIntents?.map((at) => keys[at]!) : undefined;
+    const lost = intents && this.#context.rangeTable.firstLostIntent(intents, request.startTs);
+    if (lost !== undefined) return { kind: 'failed', errors: [lostLock(lost)] };
     if (result.kind === 'prewritten') {
       for (const { key, lock } of result.changes.locks) if (lock !== undefined) this.#context.locks.publish(key, lock);
       const lock = result.changes.storedLocks?.[0]?.model ?? result.changes.locks[0]?.lock;

@@ -8,9 +8,9 @@
 
 import { chain, type Key, type KeyRange, NO_TS, type Ts, type ValueOrPromise } from '../../base/index.ts';
 import { endOf, rangeContains } from '../kv/key-tree.ts';
-import type { KeyError } from '../mvcc/key-error.ts';
+import { type KeyError, lostLock } from '../mvcc/key-error.ts';
 import { type Lock, lockInfo } from '../mvcc/lock.ts';
-import type { RangeLock, RangeLockMode, RangeRead } from '../mvcc/range-lock.ts';
+import { joinReads, type RangeLock, type RangeLockMode, type RangeRead } from '../mvcc/range-lock.ts';
 import type { LeaderContext } from './leader-context.ts';
 import { type AwaitedLock, MAX_WAIT_MS } from './lock-waits.ts';
 import { RangeChecks } from './range-checks.ts';
@@ -58,11 +58,18 @@ export class LeaderRangeLocks {
     this.#checkRegionServesRequest(request);
     if (holder !== undefined && holder.locks.length + holder.intents.length > MAX_HELD_LOCKS)
       return failedReply({ kind: 'invalid-request', message: 'the transaction holds too many range locks' });
+    const lost = this.#failureIfLost(request);
+    if (lost !== undefined) return lost;
     if (waits.hasReservedPosition(request.startTs))
       return waits.resume(request.startTs, (awaited) => this.#lockWithWait(request, waitMs, awaited));
     if (this.#mayHitStoredLock(request) || this.#blockerOf(request, true) !== undefined)
       return this.#lockWithWait(request, waitMs);
     return this.#grant(request, false);
+  }
+
+  #failureIfLost({ held, startTs }: RangeLockRequest): Failed | undefined {
+    const key = held && this.#context.rangeTable.firstLost(held, startTs);
+    return key === undefined ? undefined : failedReply(lostLock(key));
   }
 
   #checkRegionServesRequest({ locks, intents }: RangeLockRequest): void {
@@ -82,6 +89,11 @@ export class LeaderRangeLocks {
       const stored = this.#mayHitStoredLock(request) ? await this.#findBlockingStoredLock(request) : undefined;
       const obstacle = earlierBlocker(this.#blockerOf(request, awaited === undefined), stored?.obstacle);
       if (stored !== undefined) this.lifetime.releaseInBackground(stored.guard);
+      const lost = this.#failureIfLost(request);
+      if (lost !== undefined) {
+        if (awaited !== undefined) waits.wakeNextOf(awaited.key, awaited.holderTs);
+        return lost;
+      }
       if (obstacle === undefined) {
         if (awaited !== undefined) this.#leaveQueue(request, awaited);
         return this.#grant(request, awaited !== undefined);
@@ -222,21 +234,21 @@ export class LeaderRangeLocks {
   }
 
   async check({ startTs, commitTs, reads, lockedKeys }: CheckRangesRequest): Promise<OkOrFailed> {
-    const { kv, locks, concurrency, read } = this.#context;
+    const { kv, locks, rangeTable, concurrency, read } = this.#context;
     concurrency.maxTs.advance(commitTs);
     checkKeys(kv, lockedKeys);
     read();
-    const lost = lockedKeys.find((key) => locks.get(key)?.startTs !== startTs);
+    for (const { range } of reads) checkRange(kv, range);
+    const lost = lockedKeys.find((key) => locks.get(key)?.startTs !== startTs) ?? rangeTable.firstLost(reads, startTs);
     const key = lost ?? (await this.#checks.firstChanged(reads, startTs));
-    if (key === undefined) return { kind: 'ok' };
-    return failedReply({ kind: 'pessimistic-lock-not-found', key, reason: 'lock-missing' });
+    return key === undefined ? { kind: 'ok' } : failedReply(lostLock(key));
   }
 
-  /** The watch does not depend on the transaction's locks, which may have been lost or may expire meanwhile. */
+  /** The watch has locks of its own, because those of the transaction may have been lost or may expire meanwhile. */
   watch(startTs: Ts, reads: readonly RangeRead[]): RangeWatch {
-    const { kv, read } = this.#context;
+    const { kv, rangeTable, read } = this.#context;
     const { version } = kv.epoch;
-    const guard = this.#takeTemporaryGapLocks(startTs, reads);
+    const guard = this.#takeTemporaryGapLocks(startTs, joinReads(reads));
     let wasUnchanged = false;
     return {
       searched: this.#checks.firstChanged(reads, startTs, { isBrief: true }).then((key) => {
@@ -246,7 +258,7 @@ export class LeaderRangeLocks {
         try {
           // Only a leader with a lease may read, so no other store has written to the region.
           read();
-          return wasUnchanged && kv.epoch.version === version;
+          return wasUnchanged && kv.epoch.version === version && rangeTable.firstLost(reads, startTs) === undefined;
         } catch (error) {
           ignoreRegionError(error);
           return false;

@@ -1,12 +1,12 @@
 /**
  * Checks whether key ranges are as a transaction has read them. A range lock is checked when it is granted, because the
- * transaction reads first and locks afterwards. In a cluster it is checked again at the commit, because a crash of the
- * leader may have lost it. Locks therefore only make other transactions wait; the safety comes from these checks.
+ * transaction reads first and locks afterwards. In a cluster it is checked again at the commit. That is the only check
+ * for a client that does not name the modes of its locks, and it also finds writes that bypass locks, such as ingestion.
  */
 
 import { isPromise, type Key, type KeyRange, type Ts, type ValueOrPromise, yieldNow } from '../../base/index.ts';
 import { searchChanges } from '../mvcc/range-changes.ts';
-import type { RangeLock, RangeRead } from '../mvcc/range-lock.ts';
+import { joinReads, type RangeLock, type RangeRead } from '../mvcc/range-lock.ts';
 import type { LeaderContext } from './leader-context.ts';
 import { checkRange, epochNotMatch } from './region-checks.ts';
 
@@ -38,9 +38,10 @@ export class RangeChecks {
    * Returns the start of a range that another transaction has changed or is committing a change to, if there is one. With
    * `isBrief`, a range that takes more than one step to search counts as changed.
    */
-  async firstChanged(reads: readonly RangeRead[], ownTs: Ts, { isBrief = false } = {}): Promise<Key | undefined> {
+  async firstChanged(parts: readonly RangeRead[], ownTs: Ts, { isBrief = false } = {}): Promise<Key | undefined> {
     const { kv, locks, read } = this.#context;
     const { version } = kv.epoch;
+    const reads = joinReads(parts);
     for (const { range } of reads) checkRange(kv, range);
     read();
     // The locks come first, so that a commit which removes its lock in the meantime is found in the data.

@@ -3,7 +3,7 @@
  * through splits, merges and leader transfers.
  *
  * Before a leader transfer or a merge, the leader writes the locks to the Raft log, and the next leader loads them and
- * continues their expiry. A crash loses them, which the commit of their transaction makes up for (`range-checks.ts`).
+ * continues their expiry. A crash loses those that it has not written, and their transactions then fail to commit.
  */
 
 import { type Key, type KeyRange, type KvPair, reportIfBug, type TimerHandle, type Ts } from '../../base/index.ts';
@@ -124,6 +124,11 @@ export class RangeLockLifetime {
       holder.records.push(...from.records);
       if (holder.quietChecks !== undefined) this.#scheduleExpiryCheck();
     }
+  }
+
+  /** Forgets all locks, and leaves their records. */
+  clear(): void {
+    for (const holder of this.#context.rangeTable.holders()) this.#context.rangeTable.release(holder);
   }
 
   /** Keeps only the locks in the region's new, smaller range. Returns copies of the holders as they were. */

@@ -8,11 +8,13 @@
 import { GcFriendlyMap, type Key, type KeyRange, type Timers, type Ts } from '../../base/index.ts';
 import { clipRange, endOf, rangeContains } from '../kv/key-tree.ts';
 import { RangeMap } from '../kv/range-map.ts';
-import { areInConflict, type RangeLock, type RangeLockMode } from '../mvcc/range-lock.ts';
+import { areInConflict, includesMode, type RangeLock, type RangeLockMode, type RangeRead } from '../mvcc/range-lock.ts';
 import { KeyList } from './key-list.ts';
 
 /** The number of locks of a finished transaction that are removed between two yields. */
 const LOCKS_REMOVED_PER_YIELD = 512;
+/** For more write intents than this, building a set is faster than searching the list for each. */
+const MAX_SEARCHED_INTENTS = 16;
 
 /** The locks of one transaction in one region. */
 export class RangeLockHolder {
@@ -123,6 +125,31 @@ export class RangeLockTable {
   /** Returns whether the transaction has a range lock on the key. */
   covers(key: Key, startTs: Ts): boolean {
     return this.#grants.at(key)?.some(({ holder }) => holder.startTs === startTs) === true;
+  }
+
+  /** Returns the start of the first range that the transaction does not hold in its mode. Those without one are skipped. */
+  firstLost(locks: readonly Pick<RangeRead, 'range' | 'mode'>[], startTs: Ts): Key | undefined {
+    const holder = this.holder(startTs);
+    return locks.find(({ range, mode }) => mode !== undefined && !this.#holds(holder, range, mode))?.range.start;
+  }
+
+  #holds(holder: RangeLockHolder | undefined, range: KeyRange, mode: RangeLockMode): boolean {
+    let covered = range.start;
+    this.#grants.find(range, ({ start, end, value }) => {
+      if (start > covered || !value.some((grant) => grant.holder === holder && includesMode(grant.mode, mode)))
+        return true;
+      covered = end;
+      return false;
+    });
+    return covered >= endOf(range);
+  }
+
+  /** Returns the first of the keys for which the transaction has no write intent. */
+  firstLostIntent(keys: readonly Key[], startTs: Ts): Key | undefined {
+    const intents = this.holder(startTs)?.intents;
+    if (intents === undefined || keys.length <= MAX_SEARCHED_INTENTS) return keys.find((key) => !intents?.has(key));
+    const held = new Set(intents.keys());
+    return keys.find((key) => !held.has(key));
   }
 
   /** Returns the first conflict of a lock with the range locks and write intents of other transactions. */

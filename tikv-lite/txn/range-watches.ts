@@ -13,7 +13,7 @@ import type { RangeRead } from '../mvcc/range-lock.ts';
 export interface RangeWatch {
   /** Resolves when the ranges have been searched for changes. */
   readonly searched: Promise<void>;
-  /** Returns whether the ranges are certain to be unchanged at this moment. */
+  /** Returns whether the ranges are certain to be unchanged, and still locked by the transaction, at this moment. */
   isUnchanged(): boolean;
   close(): void;
 }
@@ -63,11 +63,11 @@ export class RangeWatches {
   /** Returns undefined if another store leads a part of the ranges. */
   #watch(startTs: Ts, reads: readonly RangeRead[]): SharedWatches | undefined {
     const groups = new Map<WatchedRegion, RangeRead[]>();
-    for (const { range, sinceTs } of reads) {
+    for (const { range, sinceTs, mode } of reads) {
       for (let { start } = range; start < endOf(range); ) {
         const region = this.#regionAt(start);
         if (region === undefined || !rangeContains(region.range, start)) return undefined;
-        const part = { range: clipRange(range, region.range), sinceTs };
+        const part = { range: clipRange(range, region.range), sinceTs, mode };
         if (groups.get(region)?.push(part) === undefined) groups.set(region, [part]);
         start = endOf(region.range);
       }
@@ -93,7 +93,7 @@ export function afterValidation(request: PrewriteRequest, areUnchanged: boolean,
 }
 
 function areSameRangeReads(a: readonly RangeRead[], b: readonly RangeRead[]): boolean {
-  const isInB = ({ range, sinceTs }: RangeRead, i: number): boolean =>
-    sinceTs === b[i]?.sinceTs && range.start === b[i].range.start && range.end === b[i].range.end;
+  const isInB = ({ range, sinceTs, mode }: RangeRead, i: number): boolean =>
+    sinceTs === b[i]?.sinceTs && mode === b[i].mode && range.start === b[i].range.start && range.end === b[i].range.end;
   return a.length === b.length && a.every(isInB);
 }

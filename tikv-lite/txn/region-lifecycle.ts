@@ -30,6 +30,8 @@ export class RegionLifecycle {
   #isMaxTsSynced = false;
   #maxTsSyncSequence = 0;
   #isClosed = false;
+  /** False for a part of a split until this store is elected. If it splits or merges before that, another store leads it. */
+  #hasLed = false;
   /** The reason why the region no longer serves. A later term of leadership gets a new object. */
   #stopReason: RegionError | undefined;
   /** The sequence number of the latest lock table load. Earlier loads are ignored when they finish. */
@@ -77,6 +79,7 @@ export class RegionLifecycle {
 
   /** A term of leadership begins: loads the locks of the `l` family and fetches a timestamp; serves when both are done. */
   onBecameLeader(): void {
+    this.#hasLed = true;
     this.#areLocksLoaded = false;
     this.#isMaxTsSynced = false;
     this.#syncMaxTs();
@@ -138,6 +141,7 @@ export class RegionLifecycle {
 
   /** Drops the state outside the new, smaller range, and returns the locks that the other parts of the split inherit. */
   shrink(): InheritedLocks {
+    if (!this.#hasLed) this.dropInheritedLocks();
     const keys = this.#context.locks.retainRange(this.#context.kv.regionRange);
     const ranges = this.#context.rangeLocks.lifetime.shrink();
     this.#context.writes.shrinkStoredLockSpans();
@@ -147,7 +151,7 @@ export class RegionLifecycle {
 
   /** The locks that the target of a merge inherits. Pessimistic locks reach it through the Raft log instead. */
   get mergedLocks(): InheritedLocks {
-    return { keys: [], ranges: this.#context.rangeTable.holders() };
+    return { keys: [], ranges: this.#hasLed ? this.#context.rangeTable.holders() : [] };
   }
 
   /** Takes over the in-memory locks in this region's range from its split parent, or from the source of a merge. */
@@ -160,6 +164,7 @@ export class RegionLifecycle {
   /** Drops inherited locks, because another store has led the region in between. */
   dropInheritedLocks(): void {
     this.#context.locks.clear();
+    this.#context.rangeLocks.lifetime.clear();
   }
 
   /** After a merge, reloads the locks from the `l` family and syncs max_ts to cover the reads of the other region. */

@@ -68,6 +68,8 @@ export interface RangeLockRequest {
   readonly startTs: Ts;
   /** Disjoint and in key order. */
   readonly locks: readonly RangeLock[];
+  /** The transaction's earlier locks within `locks`. If one was lost, the request fails, because a grant would hide that. */
+  readonly held?: readonly RangeLock[] | undefined;
   readonly intents: readonly Key[];
   /** The timestamp at which the transaction has read the ranges, or NO_TS if changes do not matter. */
   readonly readTs: Ts;

@@ -12,7 +12,7 @@ import {
   StatementSuspended,
   sliceBatch,
 } from '../../../engine/index.ts';
-import { DeadlockError, TransactionError } from '../../../tikv-lite/index.ts';
+import { DeadlockError, LostLockError, TransactionError } from '../../../tikv-lite/index.ts';
 import { lockTables } from '../../execution/executor/table-guard.ts';
 import { FIRST_TEMPORARY_ID } from '../../metadata/temporary-ids.ts';
 import type { OkResult } from '../../statement/result.ts';
@@ -369,7 +369,8 @@ export class PlanRunner {
   }
 
   /**
-   * Retries the statement after a write conflict. Otherwise, rolls it back and throws the corresponding MySQL error.
+   * Retries the statement after a write conflict, or after a lost lock has failed its own commit. Otherwise,
+   * rolls it back and throws the corresponding MySQL error.
    */
   #retryOrRollBack(
     error: unknown,
@@ -381,7 +382,12 @@ export class PlanRunner {
     if (error instanceof StatementSuspended) return this.#resumeSuspendedStatement(error, plan, run, answer, attempt);
     const isTransactionError = error instanceof TransactionError;
     const canRetry = plan.isWrite ? !run.hasSentColumns : this.#session.transaction.locksReads && run.sentRows === 0;
-    if (isTransactionError && error.kind === 'write-conflict' && canRetry && attempt < MAX_STATEMENT_ATTEMPTS) {
+    // The commit of an autocommit statement has rolled back all that relied on a lost lock.
+    const isRepeatable =
+      error instanceof LostLockError
+        ? this.#session.transaction.open === undefined
+        : isTransactionError && error.kind === 'write-conflict';
+    if (isRepeatable && canRetry && attempt < MAX_STATEMENT_ATTEMPTS) {
       this.#session.transaction.prepareRetry();
       return this.#runAttempt(plan, this.#startNextAttempt(run), answer, attempt + 1);
     }

@@ -5,13 +5,14 @@ import { SqlError } from '../../../engine/index.ts';
 import type { ClientSession } from '../../../sql/index.ts';
 import { query } from '../binlog/tables.ts';
 import type { Row, Statement } from '../check/serializability.ts';
+import type { LockMode, StatementLocks } from './exclusion.ts';
 
 export const KEYS = 16;
 export const SLOTS = 12;
 const DUPLICATE_KEY = 1062;
 const NO_PARENT = 1452;
 
-type Result = Pick<Statement, 'allows' | 'writes'>;
+type Result = Pick<Statement, 'allows' | 'writes'> & { readonly locks?: StatementLocks };
 
 export interface PlannedStatement {
   readonly text: string;
@@ -23,6 +24,8 @@ export interface PlannedStatement {
 interface Condition {
   readonly text: string;
   readonly hint: string;
+  /** The keys that the condition names, which are locked also if they have no row. */
+  readonly keys: readonly number[];
   matches(key: number, row: Row | undefined): boolean;
 }
 
@@ -31,6 +34,7 @@ function conditionOf(random: Random): Condition {
   const condition = (text: string, test: (key: number, row: Row) => boolean, hint = ''): Condition => ({
     text,
     hint,
+    keys: dice < 4 ? Array.from({ length: dice < 2 ? 1 : width + 1 }, (_, i) => id + i) : [],
     matches: (key, row) => row !== undefined && test(key, row),
   });
   if (dice < 2) return condition(`id = ${id}`, (key) => key === id);
@@ -46,7 +50,7 @@ function conditionOf(random: Random): Condition {
 export function readOf(random: Random, id: number, clause: string): PlannedStatement {
   const dice = random.below(8);
   if (dice === 0) return childOf(random, id);
-  const { text: where, hint, matches } = conditionOf(random);
+  const { text: where, hint, keys, matches } = conditionOf(random);
   const limit = dice === 2 ? 1 + random.below(2) : undefined;
   const isDescending = random.below(2) === 0;
   const order = limit === undefined ? '' : `ORDER BY id ${isDescending ? 'DESC' : ''} LIMIT ${limit}`;
@@ -63,7 +67,9 @@ export function readOf(random: Random, id: number, clause: string): PlannedState
     const isBeyond = (key: number): boolean => last !== undefined && (isDescending ? key < last : key > last);
     const allows = (key: number, row: Row | undefined): boolean =>
       found.has(key) ? matches(key, row) && row?.writer === found.get(key) : isBeyond(key) || !matches(key, row);
-    return { allows, writes: 0 };
+    const locks = new Map<number, LockMode>(keys.filter((key) => !isBeyond(key)).map((key) => [key, 'gap']));
+    for (const key of found.keys()) locks.set(key, dice !== 1 && clause === 'FOR UPDATE' ? 'exclusive' : 'shared');
+    return { allows, writes: 0, locks };
   };
   return { text, run };
 }
@@ -74,7 +80,8 @@ function childOf(random: Random, id: number): PlannedStatement {
   const text = `INSERT INTO children VALUES (${id}, ${parent})`;
   const run = async (session: ClientSession): Promise<Result> => {
     const exists = await succeeds(session, text, NO_PARENT);
-    return { allows: (key, row) => key !== parent || exists === (row !== undefined), writes: 0 };
+    const locks: StatementLocks = new Map([[parent, exists ? 'shared' : 'gap']]);
+    return { allows: (key, row) => key !== parent || exists === (row !== undefined), writes: 0, locks };
   };
   return { text, run };
 }

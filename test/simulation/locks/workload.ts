@@ -1,6 +1,7 @@
 /**
  * The SQL workload of the locks scenario. Every read locks, by SERIALIZABLE, a locking clause, INSERT ... SELECT or a
- * foreign key, so all histories must be serializable. Triggers record the order of each row's versions.
+ * foreign key, so all histories must be serializable, and no lock may be granted against that of a
+ * transaction which commits. Triggers record the order of each row's versions.
  */
 
 import type { Random } from '../../../base/index.ts';
@@ -17,6 +18,7 @@ import {
 } from '../check/serializability.ts';
 import { check } from '../support/outcome.ts';
 import type { Trace } from '../support/trace.ts';
+import { checkExclusion, type StatementLocks } from './exclusion.ts';
 import { KEYS, type PlannedStatement, readOf, SLOTS, writeOf } from './statements.ts';
 
 export const LOCK_MARKS = ['deadlock victim', 'commit rejected'] as const;
@@ -45,6 +47,7 @@ export class LockingWorkload {
   readonly #trace: Trace;
   readonly #longestPauseMs: number;
   readonly #transactions: Transaction[] = [];
+  readonly #locksByStatement = new Map<number, StatementLocks>();
   #statements = SETUP;
   #instant = 0;
 
@@ -113,7 +116,8 @@ export class LockingWorkload {
   async #run(session: ClientSession, transaction: Transaction, id: number, planned: PlannedStatement): Promise<void> {
     await query(session, `SET @statement = ${id}`);
     const startedAt = ++this.#instant;
-    const result = await planned.run(session);
+    const { locks, ...result } = await planned.run(session);
+    if (locks !== undefined) this.#locksByStatement.set(id, locks);
     transaction.statements.push({ id, text: planned.text, startedAt, endedAt: ++this.#instant, ...result });
     this.#trace.digest(`${id} ${planned.text} ${result.writes}`);
   }
@@ -129,6 +133,8 @@ export class LockingWorkload {
     const orphans = await query(session, 'SELECT id FROM children WHERE item NOT IN (SELECT id FROM items)');
     const versions = new Map(lists.map(([key, list]) => [Number(key), String(list).split(' ').map(versionOf)]));
     const committed = checkSerializable(this.#transactions, versions, required);
+    // On TiKV, a writer does not wait for every lock.
+    if (required === 'conflict') checkExclusion(this.#transactions, this.#locksByStatement, versions);
     const expected = [...versions].flatMap(([key, list]) => {
       const row = list.at(-1)?.row;
       return row === undefined ? [] : [[key, row.slot, row.writer]];

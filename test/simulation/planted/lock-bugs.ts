@@ -13,17 +13,25 @@ interface Omissions {
   dropsLock(lock: RangeLock): boolean;
   /** The store lets a transaction commit without checking these ranges. */
   dropsCheck(read: RangeRead): boolean;
+  /** The store checks only that nothing has changed, and not that the transaction still holds its locks. */
+  readonly acceptsLostLocks?: boolean;
 }
 
-function omitting({ dropsLock, dropsCheck }: Omissions): (service: KvService) => KvService {
+const NO_LOCK_CHECKS = { held: undefined, isHeld: false, requiresLocks: false, heldIntents: undefined };
+
+function omitting({ dropsLock, dropsCheck, acceptsLostLocks = false }: Omissions): (service: KvService) => KvService {
   const altered = <M extends RegionMethod>(method: M, args: RegionArguments<M>): RegionArguments<M> => {
     // The client then takes its locks with `lockRanges`.
     if (method === 'scanRanges') return [{ ...(args[0] as object), lock: undefined }] as unknown as RegionArguments<M>;
-    if (!['lockRanges', 'checkRanges', 'prewrite'].includes(method)) return args;
+    if (!['lockRanges', 'checkRanges', 'prewrite', 'pessimisticLock'].includes(method)) return args;
     const [request, ...rest] = args as unknown as [{ locks?: RangeLock[]; reads?: RangeRead[] }];
     const locks = request.locks?.filter((lock) => !dropsLock(lock));
-    const reads = request.reads?.filter((read) => !dropsCheck(read));
-    return [{ ...request, locks, reads }, ...rest] as unknown as RegionArguments<M>;
+    const checked = request.reads?.filter((read) => !dropsCheck(read));
+    const reads = acceptsLostLocks ? checked?.map(({ range, sinceTs }) => ({ range, sinceTs })) : checked;
+    return [
+      { ...request, locks, reads, ...(acceptsLostLocks && NO_LOCK_CHECKS) },
+      ...rest,
+    ] as unknown as RegionArguments<M>;
   };
   return (service) => ({
     requireReplica: (context) => service.requireReplica(context),
@@ -66,7 +74,13 @@ const ignore = (): void => undefined;
 export const LOCK_BUGS: readonly PlantedBug[] = [
   locks(
     'a commit that does not check the ranges whose locks were lost',
-    { dropsLock: () => false, dropsCheck: () => true },
+    { dropsLock: () => false, dropsCheck: () => true, acceptsLostLocks: true },
+    ['crash-store'],
+    1500,
+  ),
+  locks(
+    'a commit that accepts a lost lock if nothing has changed',
+    { dropsLock: () => false, dropsCheck: () => false, acceptsLostLocks: true },
     ['crash-store'],
     1500,
   ),
@@ -75,13 +89,14 @@ export const LOCK_BUGS: readonly PlantedBug[] = [
     {
       dropsLock: ({ mode, range }) => mode === 'shared' && isOneKey(range),
       dropsCheck: ({ range }) => isOneKey(range),
+      acceptsLostLocks: true,
     },
     ['slow-network'],
     60,
   ),
   locks(
     'a gap lock that is dropped',
-    { dropsLock: ({ mode }) => mode === 'gap', dropsCheck: ({ range }) => !isOneKey(range) },
+    { dropsLock: ({ mode }) => mode === 'gap', dropsCheck: ({ range }) => !isOneKey(range), acceptsLostLocks: true },
     ['slow-network'],
     60,
   ),

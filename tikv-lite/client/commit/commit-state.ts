@@ -33,6 +33,8 @@ export interface CommittingTransaction extends Writes, TransactionStart {
    * theirs.
    */
   readonly sharesKeys: boolean;
+  /** See `PrewriteRequest.requiresLocks`. */
+  readonly requiresLocks: boolean;
   /** Its binlog notes may be committed beside its rows (`table-notes.ts`). */
   readonly movesNotes: boolean;
   /** The transaction is only prewritten, and its primary lock never expires. */
@@ -189,6 +191,8 @@ export class CommitState {
       secondaries: mode.secondaries,
       tryOnePc: mode.tryOnePc,
       reads: mode.reads,
+      requiresLocks: this.committing.requiresLocks,
+      heldIntents: ranges?.heldIntents?.(mutations),
       isRetryRequest: this.#isRetry,
       addsData: this.committing.addsData,
     };

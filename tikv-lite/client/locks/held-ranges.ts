@@ -5,9 +5,9 @@
 
 import type { KeyRange, Ts } from '../../../base/index.ts';
 import { enclosingIndexRange } from '../../../engine/index.ts';
-import { endOf } from '../../kv/key-tree.ts';
+import { clipRange, endOf } from '../../kv/key-tree.ts';
 import { RangeMap, rangeOfSegment } from '../../kv/range-map.ts';
-import { includesMode, type RangeLock, type RangeLockMode, type RangeRead } from '../../mvcc/range-lock.ts';
+import { includesMode, joinReads, type RangeLock, type RangeLockMode, type RangeRead } from '../../mvcc/range-lock.ts';
 import { TransactionError } from '../storage.ts';
 
 /** Locks are escalated after this many, or after this many bytes of keys. Twice as much is an error. */
@@ -55,6 +55,19 @@ export class HeldRanges {
     return overlaps;
   }
 
+  /** Returns the held parts of the ranges, in their modes. */
+  within(locks: readonly RangeLock[]): RangeLock[] {
+    const parts: RangeLock[] = [];
+    if (this.#ranges.size === 0) return parts;
+    for (const { range } of locks) {
+      this.#ranges.find(range, (segment) => {
+        parts.push({ range: clipRange(rangeOfSegment(segment), range), mode: segment.value.mode });
+        return false;
+      });
+    }
+    return parts;
+  }
+
   /** Returns the locks to request for `locks`, which are in key order. Throws TransactionError 'too-large'. */
   escalated(locks: readonly RangeLock[]): readonly RangeLock[] {
     const load = Math.max((this.#addedLockCount + locks.length) / MAX_LOCKS, this.#keyBytes / MAX_KEY_BYTES);
@@ -91,16 +104,15 @@ export class HeldRanges {
     return this.#ranges.segments().map((segment) => ({ range: rangeOfSegment(segment), mode: segment.value.mode }));
   }
 
+  /** Returns the ranges in key order, with their modes. */
+  reads(): RangeRead[] {
+    return this.#ranges
+      .segments()
+      .map((segment) => ({ range: rangeOfSegment(segment), sinceTs: segment.value.sinceTs, mode: segment.value.mode }));
+  }
+
   /** Returns the ranges in key order. Neighbours that differ only in their mode are joined. */
   mergedReadRanges(): RangeRead[] {
-    const reads: RangeRead[] = [];
-    for (const segment of this.#ranges.segments()) {
-      const { sinceTs } = segment.value;
-      const range: KeyRange = rangeOfSegment(segment);
-      const last = reads.at(-1);
-      if (last?.sinceTs !== sinceTs || last.range.end !== range.start) reads.push({ range, sinceTs });
-      else reads[reads.length - 1] = { range: { start: last.range.start, end: range.end }, sinceTs };
-    }
-    return reads;
+    return joinReads(this.reads());
   }
 }

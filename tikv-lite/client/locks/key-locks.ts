@@ -10,6 +10,7 @@ import {
   isPromise,
   type Key,
   NO_TS,
+  reportIfBug,
   type Ts,
   type ValueOrPromise,
 } from '../../../base/index.ts';
@@ -61,6 +62,8 @@ export interface LockOwner {
   readonly context: ClientContext;
   readonly waiter: LockWaiter;
   readonly features: ActiveFeatures;
+  /** The stores fail a request that relies on a lost lock, even if no other transaction has written there since. */
+  readonly checksHeldLocks: boolean;
   readonly sharesKeys: boolean;
   readonly transaction: LockingTransaction;
   readonly buffer: Membuffer;
@@ -136,6 +139,18 @@ export class KeyLocks implements LockPrefetcher {
   /** The newest timestamp at which the transaction has locked anything. */
   get forUpdateTs(): Ts {
     return this.#forUpdateTs;
+  }
+
+  /** In a single process, only a waiter that finds the primary lock expired removes locks, and it removes that one first. */
+  get mayHaveLostLocks(): boolean {
+    const primary = this.#primary;
+    if (primary === undefined || this.#locked === undefined) return false;
+    if (this.#context.traits.mayLoseLocks) return true;
+    const region = this.#context.router.locate(primary);
+    if (isPromise(region)) region.catch(reportIfBug);
+    return (
+      isPromise(region) || region.shortcuts?.isLockedBy?.(primary, this.#startTs, this.#locked.get(primary)!) !== true
+    );
   }
 
   get hasTentative(): boolean {
@@ -439,8 +454,8 @@ export class KeyLocks implements LockPrefetcher {
   }
 
   /**
-   * A lock that is already held is requested with its original for_update_ts. If it was lost (in-memory locks are lost
-   * when a leader dies), the response then reveals any version committed since.
+   * The request for a lock that is already held fails if the lock was lost with a leader's memory. TiKV grants it again,
+   * so it has its original for_update_ts, and the response then reveals any version committed since.
    */
   #lockRequest(key: Key, locking: LockOperation, keepsPlace: boolean, attached: AttachedIntents | undefined) {
     const { options } = locking;
@@ -461,6 +476,7 @@ export class KeyLocks implements LockPrefetcher {
       lockOnlyIfExists: options.onlyIfExists === true,
       allowLockWithConflict: !skipsChangedKeys(options),
       keepsPlace,
+      isHeld: heldAt !== undefined && this.#owner.checksHeldLocks,
       attached,
     };
   }

@@ -8,6 +8,7 @@
  */
 
 import type { Key, KeyRange, Ts, ValueOrPromise } from '../../../base/index.ts';
+import type { Mutation } from '../../mvcc/commands/prewrite.ts';
 import type { AttachedIntents, RangeRead } from '../../mvcc/range-lock.ts';
 import type { RegionService } from '../../txn/region-service.ts';
 import type { TransactionRangeLocks } from '../storage.ts';
@@ -22,7 +23,7 @@ export interface RangeLocks
   readonly held: HeldRanges;
   /** The commit has to call `validate`, or to have its prewrites validate the ranges. */
   readonly needsValidation: boolean;
-  /** Throws TransactionError if another transaction has changed a locked range by `commitTs`. */
+  /** Throws TransactionError if a range lock was lost, or if another transaction has changed a range by `commitTs`. */
   validate(commitTs: Ts): Promise<void>;
   /** Throws TransactionError if the transaction has lost its pessimistic lock on one of these keys of a region. */
   validateKeyLocks(region: RegionService, keys: readonly Key[]): Promise<void>;
@@ -36,6 +37,8 @@ interface LocksInStores {
   readonly combinesRequests: boolean;
   /** Registers write intents for keys in ascending order. */
   registerWriteIntents(keys: readonly Key[], waitLimit: WaitLimit): ValueOrPromise<void>;
+  /** Returns the indexes of the mutations that have a write intent, which their prewrite has to find. */
+  heldIntents(mutations: readonly Mutation[]): readonly number[] | undefined;
   /** Returns the leading intents that a request to `target` can carry, and records their regions for the release. */
   attachIntents(target: RegionService, intents: AttachedIntents): AttachedIntents | undefined;
   /** Records the intents that the reply to a row lock has confirmed. */

@@ -17,6 +17,7 @@ import {
   withTimeout,
 } from '../../../base/index.ts';
 import { endOf, isWithin, rangeContains } from '../../kv/key-tree.ts';
+import type { Mutation } from '../../mvcc/commands/prewrite.ts';
 import {
   type AttachedIntents,
   locksOfPage,
@@ -58,6 +59,8 @@ export class StoreRangeLocks implements RangeLocks {
   #hasEnded = false;
   /** The intents that were registered with a row lock, before their keys were written. */
   #earlyIntents: readonly Key[] = NONE;
+  /** The written keys whose intents were granted, if the prewrites have to check them. */
+  #announcedKeys: Set<Key> | undefined;
   /** The number of locking scans without a reply. Their regions may be unavailable. */
   #unansweredScans = 0;
   /** The regions to which commit requests are on their way, and the end of those requests. */
@@ -87,8 +90,8 @@ export class StoreRangeLocks implements RangeLocks {
   lockingScan(range: KeyRange, mode: RangeLockMode): RangesScan | undefined {
     const { transaction } = this.#owner;
     const whole: RangeLock = { range, mode: 'gap' };
-    if (!this.combinesRequests || this.held.isNearLimit || this.held.unchangedSinceTs(whole) !== undefined)
-      return undefined;
+    // A scan cannot name the locks that the transaction has in its range, so it would renew them if they were lost.
+    if (!this.combinesRequests || this.held.isNearLimit || this.held.within([whole]).length > 0) return undefined;
     return async (region, request) => {
       transaction.checkActive();
       this.#holdsOnlyWriteIntents = false;
@@ -120,7 +123,13 @@ export class StoreRangeLocks implements RangeLocks {
     const reply = this.#sendLockRequest(first.range.start, waitLimit, ({ range: region }) => {
       // The router of a single process may return a region that ends before the key, while a split is applied.
       [batch, rest] = rangeContains(region, first.range.start) ? splitAtRegion(locks, region) : [locks, NONE];
-      return { locks: batch, intents: NONE, readTs: isInstant && !options.reportsChanges ? NO_TS : readTs, isInstant };
+      return {
+        locks: batch,
+        held: isInstant ? undefined : this.#heldWithin(batch),
+        intents: NONE,
+        readTs: isInstant && !options.reportsChanges ? NO_TS : readTs,
+        isInstant,
+      };
     });
     const unchangedSince = chain(reply, ({ mayHaveChanged }) =>
       mayHaveChanged ? this.#owner.waiter.freshTs() : readTs,
@@ -132,8 +141,29 @@ export class StoreRangeLocks implements RangeLocks {
     });
   }
 
+  #heldWithin(locks: readonly RangeLock[]): readonly RangeLock[] | undefined {
+    const held = this.#checksHeldLocks ? this.held.within(locks) : NONE;
+    return held.length === 0 ? undefined : held;
+  }
+
+  get #checksHeldLocks(): boolean {
+    return this.#owner.context.traits.mayLoseLocks && this.#owner.checksHeldLocks;
+  }
+
   announceWrites(keys: Key[], waitLimit: WaitLimit): ValueOrPromise<void> {
-    return this.registerWriteIntents(this.#withoutEarlyIntents(keys.sort()), waitLimit);
+    const registered = this.registerWriteIntents(this.#withoutEarlyIntents(keys.sort()), waitLimit);
+    if (!this.#checksHeldLocks) return registered;
+    return chain(registered, () => {
+      this.#announcedKeys ??= new Set();
+      for (const key of keys) this.#announcedKeys.add(key);
+    });
+  }
+
+  heldIntents(mutations: readonly Mutation[]): readonly number[] | undefined {
+    if (this.#announcedKeys === undefined) return undefined;
+    const indexes: number[] = [];
+    for (let at = 0; at < mutations.length; at++) if (this.#announcedKeys.has(mutations[at]!.key)) indexes.push(at);
+    return indexes.length === 0 ? undefined : indexes;
   }
 
   registerWriteIntents(keys: readonly Key[], waitLimit: WaitLimit): ValueOrPromise<void> {
@@ -237,10 +267,14 @@ export class StoreRangeLocks implements RangeLocks {
     return this.held.size > 0 && this.#owner.context.traits.mayLoseLocks;
   }
 
+  #reads(): readonly RangeRead[] {
+    return this.#checksHeldLocks ? this.held.reads() : this.held.mergedReadRanges();
+  }
+
   async validate(commitTs: Ts): Promise<void> {
     const { context, transaction, waiter } = this.#owner;
     const { startTs } = transaction;
-    const reads = this.held.mergedReadRanges();
+    const reads = this.#reads();
     // Below the safe point, a deletion may have been garbage-collected.
     for (const { sinceTs } of reads) context.garbage.require(sinceTs);
     await forEachRangeBatch(
@@ -260,7 +294,7 @@ export class StoreRangeLocks implements RangeLocks {
   readsForPrewrite(regions: readonly RegionService[]): readonly RangeRead[] | undefined {
     const { context } = this.#owner;
     if (this.held.size > MAX_READS_IN_PREWRITE) return undefined;
-    const reads = this.held.mergedReadRanges();
+    const reads = this.#reads();
     const [first] = regions;
     assert(first !== undefined, 'a commit has a region');
     if (regions.length === 1 && reads.every(({ range }) => isWithin(range, first.range))) return reads;

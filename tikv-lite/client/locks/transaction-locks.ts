@@ -49,6 +49,7 @@ export class TransactionLocks implements TransactionRangeLocks {
   readonly transaction: LockingTransaction;
   readonly buffer: Membuffer;
   readonly writesNewKeys: boolean;
+  readonly checksHeldLocks: boolean;
   readonly waiter: LockWaiter;
   readonly features: ActiveFeatures;
   readonly #lockWaitTimeoutMs: (() => number) | undefined;
@@ -72,6 +73,7 @@ export class TransactionLocks implements TransactionRangeLocks {
     this.waiter = new LockWaiter(context, options);
     this.features = options.features ?? BASELINE_FEATURES;
     this.areLocked = context.traits.hasRangeLocks;
+    this.checksHeldLocks = this.areLocked && this.features.has('held-lock-checks');
     this.#lockWaitTimeoutMs = options.lockWaitTimeoutMs;
   }
 
@@ -161,7 +163,7 @@ export class TransactionLocks implements TransactionRangeLocks {
     return this.waiter.waitLimit(this.#lockWaitTimeoutMs?.() ?? DEFAULT_LOCK_WAIT_MS);
   }
 
-  /** Throws TransactionError if a locked range has changed or, with `withKeys`, if a pessimistic lock was lost. */
+  /** Throws TransactionError if a range lock was lost or, with `withKeys`, if a pessimistic lock was lost. */
   async validate(withKeys: boolean): Promise<void> {
     const { context, locked, waiter } = this;
     const ranges = this.openRangeLocks();

@@ -1,13 +1,13 @@
 /**
  * The commands PessimisticLock (for one key), PessimisticRollback and TxnHeartBeat.
  *
- * A pessimistic lock is not written to the Raft log. If a crash loses it, the prewrite detects the loss and checks for
- * conflicts itself, which TiKV calls amending the lock.
+ * A pessimistic lock is not written to the Raft log. If a crash loses it, the prewrite detects the loss, and so does a
+ * request for a lock that the transaction should hold already.
  */
 
 import { type Key, maxOfTs, NO_TS, type Ts } from '../../../base/index.ts';
 import { Changes } from '../changes.ts';
-import type { KeyError } from '../key-error.ts';
+import { type KeyError, lostLock } from '../key-error.ts';
 import { type Lock, lockInfo, pessimisticLockOf, usesAsyncCommit } from '../lock.ts';
 import type { MaxTs } from '../max-ts.ts';
 import type { AttachedIntents } from '../range-lock.ts';
@@ -30,6 +30,8 @@ export interface PessimisticLockRequest {
   readonly allowLockWithConflict?: boolean;
   /** If the wait times out, the client repeats the request at once, and keeps its place in the queue. */
   readonly keepsPlace?: boolean | undefined;
+  /** The transaction has locked the key before. Taking the lock anew would hide that it was lost in between. */
+  readonly isHeld?: boolean | undefined;
   readonly attached?: AttachedIntents | undefined;
 }
 
@@ -61,6 +63,7 @@ export function pessimisticLock(
   const looks = request.shouldNotExist === true || request.returnValues === true || request.checkExistence === true;
   if (looks) maxTs.advance(forUpdateTs);
   const lock = reader.lock(key);
+  if (request.isHeld === true && lock?.startTs !== startTs) return { kind: 'failed', error: lostLock(key) };
   if (lock === undefined) return acquire(reader, request);
   if (lock.startTs !== startTs) return { kind: 'blocked', lock };
   if (lock.kind !== 'pessimistic')

@@ -5,7 +5,8 @@
  * 1. Another transaction has a lock: 'key-is-locked', or 'pessimistic-lock-not-found' if this one should have held the lock.
  * 2. This transaction has a pessimistic lock: it becomes a prewrite lock, without a check for conflicts.
  * 3. This transaction has a prewrite lock: the request is a duplicate and changes nothing, unless it is a later flush.
- * 4. The pessimistic lock is lost: the prewrite succeeds only if nothing happened on the key since start_ts.
+ * 4. The pessimistic lock is lost: the prewrite fails. Without `requiresLocks`, it succeeds if nothing happened on the key
+ *    since start_ts, which TiKV calls amending the lock.
  * 5. There is no lock: the key is checked for write conflicts and, for an insert, for an existing value.
  *
  * Rollback records have keys of their own, so TiKV's rules for gc_fence and overlapped rollbacks reduce to one lookup.
@@ -14,7 +15,7 @@
 import { assertNever, type Key, maxOfTs, NO_TS, type Ts } from '../../../base/index.ts';
 import { Changes } from '../changes.ts';
 import { isIndexKey } from '../index-keys.ts';
-import type { KeyError, WriteConflictReason } from '../key-error.ts';
+import { type KeyError, lostLock, type WriteConflictReason } from '../key-error.ts';
 import { LARGE_TRANSACTION_LOCKS, type Lock, lockInfo, lockKindOf, type MutationOp, usesAsyncCommit } from '../lock.ts';
 import type { MaxTs } from '../max-ts.ts';
 import type { RangeRead } from '../range-lock.ts';
@@ -60,6 +61,10 @@ export interface PrewriteRequest {
   readonly generation?: number;
   /** All ranges that the transaction relies on. The store chooses a commit_ts only if it finds them unchanged. */
   readonly reads?: readonly RangeRead[] | undefined;
+  /** A lost pessimistic lock fails the prewrite. An unchanged key proves nothing, because a shared lock leaves no record. */
+  readonly requiresLocks?: boolean | undefined;
+  /** The indexes of the mutations whose write intents the transaction must still hold. The leader checks them. */
+  readonly heldIntents?: readonly number[] | undefined;
 }
 
 export type PrewriteResult =
@@ -184,7 +189,8 @@ class Prewrite {
       return this.#checkAssertion(mutation, lock, 'unread');
     }
     if (lock !== undefined) return this.#onOwnPrewrite(mutation, lock);
-    if (action === 'pessimistic-check') return this.#amendPessimisticLock(mutation);
+    if (action === 'pessimistic-check')
+      return request.requiresLocks === true ? failedCheck(lostLock(key)) : this.#amendPessimisticLock(mutation);
     return this.#checkConstraints(mutation, action, undefined, isNew);
   }
 
@@ -193,8 +199,7 @@ class Prewrite {
    * waiting: a wait during prewrite would be invisible to the deadlock detector.
    */
   #onExistingLock(key: Key, lock: Lock, action: PessimisticAction): MutationCheckResult {
-    if (action === 'pessimistic-check')
-      return failedCheck({ kind: 'pessimistic-lock-not-found', key, reason: 'lock-missing' });
+    if (action === 'pessimistic-check') return failedCheck(lostLock(key));
     const info = lockInfo(key, lock);
     return failedCheck({ kind: 'key-is-locked', lock: this.#isPessimistic ? { ...info, ttlMs: 0 } : info });
   }

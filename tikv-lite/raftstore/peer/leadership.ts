@@ -8,6 +8,7 @@ import type { EntryId, RawNode } from '../../../raft/index.ts';
 import {
   HANDOVER_MS,
   LEADER_EVACUATION_RETRY_MS,
+  MAX_HANDOVER_ROUNDS,
   MAX_TRANSFEREE_SILENCE_MS,
   TRANSFEREE_RESPONSE_MS,
 } from '../limits.ts';
@@ -124,10 +125,15 @@ export class Leadership<R extends PeerView> {
     for (const { to, responded } of this.#probes) if (to === follower) responded();
   }
 
-  /** Gives observers a limited time to persist what exists only in the leader's memory, such as pessimistic locks. */
+  /** Lets observers persist what exists only in the leader's memory, such as pessimistic locks, unless the log stalls. */
   async prepareHandover(): Promise<void> {
     const saved = this.#host.observers.flatMap((observer) => observer.beforeHandover?.(this.#replica) ?? []);
-    if (saved.length > 0) await Promise.race([Promise.allSettled(saved), this.#host.pause(HANDOVER_MS)]);
+    if (saved.length === 0) return;
+    const areSaved = Promise.allSettled(saved).then(() => true);
+    for (let round = 0, applied = -1; round < MAX_HANDOVER_ROUNDS && applied !== this.#replica.appliedIndex; round++) {
+      applied = this.#replica.appliedIndex;
+      if ((await Promise.race([areSaved, this.#host.pause(HANDOVER_MS)])) === true) return;
+    }
   }
 
   /**

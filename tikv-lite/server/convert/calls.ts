@@ -414,6 +414,7 @@ function lockToProto(
     checkExistence: request.checkExistence === true || request.shouldNotExist === true,
     lockOnlyIfExists: request.lockOnlyIfExists === true,
     keepsPlace: request.keepsPlace === true,
+    isHeld: request.isHeld === true,
     attached: request.attached && attachedIntentsToProto(request.attached),
     wakeUpMode: request.allowLockWithConflict === true ? WakeUpModeForceLock : WakeUpModeNormal,
   };
@@ -441,6 +442,7 @@ function lockAllToProto(request: PessimisticLockAllRequest): kvrpcpb.Pessimistic
     checkExistence: false,
     lockOnlyIfExists: false,
     keepsPlace: false,
+    isHeld: false,
     wakeUpMode: kvrpcpb.PessimisticLockWakeUpMode.WakeUpModeNormal,
   };
 }

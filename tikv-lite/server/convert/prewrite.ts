@@ -30,6 +30,8 @@ export function prewriteFromProto(request: kvrpcpb.PrewriteRequest): PrewriteReq
     if (index >= request.mutations.length) return `for_update_ts of mutation ${index} of ${request.mutations.length}`;
     expected.set(index, expectedForUpdateTs as Ts);
   }
+  const outside = request.heldIntents.find((index) => index >= request.mutations.length);
+  if (outside !== undefined) return `write intent of mutation ${outside} of ${request.mutations.length}`;
   const mutations: Mutation[] = [];
   for (const [at, mutation] of request.mutations.entries()) {
     const op = MUTATION_OPS_FROM_PROTO.get(mutation.op);
@@ -56,6 +58,8 @@ export function prewriteFromProto(request: kvrpcpb.PrewriteRequest): PrewriteReq
     isRetryRequest: request.context?.isRetryRequest === true,
     assertionLevel: ASSERTION_LEVELS[request.assertionLevel] ?? 'off',
     reads: request.reads.length === 0 ? undefined : request.reads.map(rangeReadFromProto),
+    requiresLocks: request.requiresLocks,
+    heldIntents: request.heldIntents.length === 0 ? undefined : request.heldIntents,
   };
 }
 
@@ -118,6 +122,8 @@ export function prewriteToProto(request: PrewriteRequest): kvrpcpb.PrewriteReque
     forUpdateTsConstraints,
     txnFileChunks: [],
     reads: request.reads?.map(rangeReadToProto) ?? [],
+    requiresLocks: request.requiresLocks === true,
+    heldIntents: request.heldIntents?.slice() ?? [],
   };
 }
 

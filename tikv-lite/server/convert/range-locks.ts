@@ -3,7 +3,13 @@
 import { keyFromBytes, keyToBytes, type Ts } from '../../../base/index.ts';
 import type { kvrpcpb } from '../../../base/rpc/index.ts';
 import { rangeFromProto } from '../../../pd/rpc/index.ts';
-import { type AttachedIntents, RANGE_LOCK_MODES, type RangeLockMode, type RangeRead } from '../../mvcc/range-lock.ts';
+import {
+  type AttachedIntents,
+  RANGE_LOCK_MODES,
+  type RangeLock,
+  type RangeLockMode,
+  type RangeRead,
+} from '../../mvcc/range-lock.ts';
 import { MAX_WAIT_MS } from '../../txn/lock-waits.ts';
 import type {
   CheckRangesRequest,
@@ -22,12 +28,21 @@ export function modeFromProto(mode: kvrpcpb.RangeLock_Mode): RangeLockMode {
   return RANGE_LOCK_MODES[mode] ?? 'exclusive';
 }
 
-export function rangeReadToProto({ range, sinceTs }: RangeRead): kvrpcpb.RangeRead {
-  return { sinceTs, ...rangeToProto(range) };
+function rangeLockToProto({ range, mode }: RangeLock): kvrpcpb.RangeLock {
+  return { mode: modeToProto(mode), ...rangeToProto(range) };
 }
 
-export function rangeReadFromProto({ startKey, endKey, sinceTs }: kvrpcpb.RangeRead): RangeRead {
-  return { range: rangeFromProto(startKey, endKey), sinceTs: sinceTs as Ts };
+function rangeLockFromProto({ startKey, endKey, mode }: kvrpcpb.RangeLock): RangeLock {
+  return { range: rangeFromProto(startKey, endKey), mode: modeFromProto(mode) };
+}
+
+export function rangeReadToProto({ range, sinceTs, mode }: RangeRead): kvrpcpb.RangeRead {
+  return { sinceTs, isHeld: mode !== undefined, mode: modeToProto(mode ?? 'gap'), ...rangeToProto(range) };
+}
+
+export function rangeReadFromProto({ startKey, endKey, sinceTs, isHeld, mode }: kvrpcpb.RangeRead): RangeRead {
+  const range = rangeFromProto(startKey, endKey);
+  return isHeld ? { range, sinceTs: sinceTs as Ts, mode: modeFromProto(mode) } : { range, sinceTs: sinceTs as Ts };
 }
 
 export function attachedIntentsToProto({ keys, expectedValue = NO_BYTES }: AttachedIntents): kvrpcpb.AttachedIntents {
@@ -41,10 +56,8 @@ export function attachedIntentsFromProto({ keys, expectedValue }: kvrpcpb.Attach
 export function lockRangesToProto(request: RangeLockRequest, waitMs: number): kvrpcpb.LockRangesRequest {
   return {
     startVersion: request.startTs,
-    locks: request.locks.map(({ range, mode }) => ({
-      mode: modeToProto(mode),
-      ...rangeToProto(range),
-    })),
+    locks: request.locks.map(rangeLockToProto),
+    held: request.held?.map(rangeLockToProto) ?? [],
     intents: request.intents.map(keyToBytes),
     readTs: request.readTs,
     isInstant: request.isInstant,
@@ -57,10 +70,8 @@ export function lockRangesToProto(request: RangeLockRequest, waitMs: number): kv
 export function lockRangesFromProto(request: kvrpcpb.LockRangesRequest): RangeLockRequest {
   return {
     startTs: request.startVersion as Ts,
-    locks: request.locks.map(({ startKey, endKey, mode }) => ({
-      range: rangeFromProto(startKey, endKey),
-      mode: modeFromProto(mode),
-    })),
+    locks: request.locks.map(rangeLockFromProto),
+    held: request.held.length === 0 ? undefined : request.held.map(rangeLockFromProto),
     intents: keysFromBytes(request.intents),
     readTs: request.readTs as Ts,
     isInstant: request.isInstant,
