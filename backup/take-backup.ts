@@ -7,7 +7,7 @@
  */
 
 import { type Clock, type KeyRange, MIN_KEY, physicalMsOf, type Random, type Timers, type Ts } from '../base/index.ts';
-import { PdError } from '../pd/index.ts';
+import { MAX_SKEW_MS, PdError } from '../pd/index.ts';
 import {
   type BinaryLog,
   binlogBeginTs,
@@ -19,7 +19,6 @@ import {
   containsPaddedBounds,
   decodeBinlogStart,
   endUnloggedPeriod,
-  MAX_SKEW_MS,
   rangesOfObjects,
   relayRange,
   type SqlLayer,

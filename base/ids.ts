@@ -38,6 +38,14 @@ export function composeTs(physicalMs: number, logical: number): Ts {
   return ((BigInt(physicalMs) << LOGICAL_BITS) | BigInt(logical)) as Ts;
 }
 
+/** The oracle starts the counter at this many for each microsecond of the current millisecond. */
+export const LOGICALS_PER_MICRO = Math.floor(LOGICALS_PER_MS / 1000);
+
+/** Returns the last timestamp of a microsecond of the wall clock, which is above those of all earlier commits. */
+export function lastTsOfMicros(micros: number): Ts {
+  return composeTs(Math.floor(micros / 1000), ((micros % 1000) + 1) * LOGICALS_PER_MICRO - 1);
+}
+
 export function physicalMsOf(ts: Ts): number {
   return Number(ts >> LOGICAL_BITS);
 }

@@ -4,7 +4,8 @@
  */
 
 import { type Logger, type Metrics, PeriodicTask, type Timers } from '../base/index.ts';
-import { type ClockSkew, MAX_SKEW_MS } from '../sql/index.ts';
+import { MAX_SKEW_MS } from '../pd/index.ts';
+import type { ClockSkew } from '../sql/index.ts';
 import { exportMetric } from './status/metric-definitions.ts';
 
 const INTERVAL_MS = 5000;

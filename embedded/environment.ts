@@ -38,22 +38,27 @@ export const unfakedTimers = withScheduler(
   () => performance.nodeTiming?.idleTime ?? 0,
 );
 
+const genuineMicros = wallClock(unfakedDateNow, monotonicMs, performance.timeOrigin);
+
+/** While it is this close to the real clock, the storage clock shows the same microseconds as NOW(6). */
+const SAME_CLOCK_MICROS = 2000;
+
+function storageMicros(): number {
+  const [steady, genuine] = [Math.floor((startedMs + monotonicMs()) * 1000), genuineMicros()];
+  return Math.abs(genuine - steady) < SAME_CLOCK_MICROS ? genuine : steady;
+}
+
 /** Storage orders its data by a clock that never jumps. */
-const storageClock: Clock = {
-  nowMs: () => Math.floor(startedMs + monotonicMs()),
-  nowMicros: () => Math.floor((startedMs + monotonicMs()) * 1000),
-  monotonicMs,
-};
+const storageClock: Clock = { nowMs: () => Math.floor(storageMicros() / 1000), nowMicros: storageMicros, monotonicMs };
 
 /**
  * Returns the SQL clock in microseconds. A faked clock has whole milliseconds, as the test expects, and the real one
  * has microseconds.
  */
 function microsecondClock(now: (() => number) | undefined): () => number {
-  const genuine = wallClock(unfakedDateNow, monotonicMs);
   return () => {
     if (now !== undefined) return Math.floor(now() * 1000);
-    return Date.now === unfakedDateNow ? genuine() : Math.floor(Date.now() * 1000);
+    return Date.now === unfakedDateNow ? genuineMicros() : Math.floor(Date.now() * 1000);
   };
 }
 

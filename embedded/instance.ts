@@ -31,7 +31,7 @@ import {
   SessionDecoder,
   SourceDecoder,
 } from '../binlog/index.ts';
-import type { TimestampOracle } from '../pd/index.ts';
+import { type TimestampOracle, untilClockReaches } from '../pd/index.ts';
 import {
   type HttpEndpoint,
   MySqlServer,
@@ -55,6 +55,7 @@ import {
   openStandaloneStore,
   openStorage,
   type RegionHost,
+  readTimestampFloorMs,
   storeMemoryOptions,
 } from '../tikv-lite/index.ts';
 import type { ShoalOptions } from './api.ts';
@@ -135,13 +136,14 @@ export function uniqueTempDirectory(random: Random): string {
   return join(realEnv.host.temporaryDirectory, `shoal-${randomHex(random, 8)}`);
 }
 
-function storeInMemory(
+async function storeInMemory(
   env: Env,
   engine: MemoryEngine,
   options: InstanceOptions,
   opened: ResourceStack,
-): StorageBackend {
+): Promise<StorageBackend> {
   const { clock, timers } = env;
+  await untilClockReaches(env, readTimestampFloorMs(engine));
   const { faults, shortcuts, durable } = options;
   const delay = (): Promise<void> | undefined =>
     faults.diskDelayMs > 0 ? pause(unfakedTimers, faults.diskDelayMs) : undefined;
@@ -205,7 +207,7 @@ async function open(options: InstanceOptions, opened: ResourceStack): Promise<In
   const isStored = runtime !== 'browser' && typeof place === 'string';
   const { host, oracle, recordSafePoint, cluster, feed, featureVersion, copy } = isStored
     ? await openDiskBackend(env.storage, place, options, memory, opened)
-    : storeInMemory(env.storage, place as MemoryEngine, options, opened);
+    : await storeInMemory(env.storage, place as MemoryEngine, options, opened);
   const { clock, timers } = env.storage;
   let binlog: BinlogNode | undefined;
   // Hold GC back until it is known whether there is a binlog that needs the history.

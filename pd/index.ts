@@ -36,7 +36,13 @@ export {
   type SequenceResponse,
   Sequencer,
 } from './cluster/sequencer.ts';
-export { CLOCK_SLEW_FRACTION, TimestampState, TSO_SAVE_WINDOW_MS } from './cluster/tso.ts';
+export {
+  CLOCK_SLEW_FRACTION,
+  MAX_SKEW_MS,
+  TimestampState,
+  TSO_SAVE_WINDOW_MS,
+  untilClockReaches,
+} from './cluster/tso.ts';
 export { type ClusterHealth, idsText, PD_CONDITIONS, quorumProblem } from './health/cluster-problems.ts';
 export { type Health, healthOf, type Problem, problem } from './health/conditions.ts';
 export { REGION_FAULTS, type RegionFault } from './health/region-faults.ts';

@@ -135,7 +135,7 @@ export { currentContents } from './schema/current-contents.ts';
 export { ScanProgress } from './schema/statistics/scan-progress.ts';
 export { hasTimeZoneDependentRules } from './schema/table/zone-dependence.ts';
 export { type SkewedPeriod, whyTimeIsUnreliable } from './session/cluster/clock-history.ts';
-export { ClockSkew, MAX_SKEW_MS } from './session/cluster/clock-skew.ts';
+export { ClockSkew } from './session/cluster/clock-skew.ts';
 export type { ClusterMembers, DetailRequest, LoadMetric, MemberReport } from './session/cluster/cluster-members.ts';
 export type { HttpPeer, HttpPeers } from './session/cluster/gateway-group.ts';
 export type { ClientSession } from './session/dispatch/client-session.ts';

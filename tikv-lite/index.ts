@@ -30,11 +30,11 @@ export {
   type DagSelect,
   type DagStream,
   DeadlockError,
-  LostLockError,
   type GarbageCollection,
   type LockOptions,
   type LockResult,
   type LockWaitState,
+  LostLockError,
   MAX_REMOTE_VALUE_BYTES,
   PACKED_PAIRS,
   type Prefetcher,
@@ -95,7 +95,14 @@ export { crc64 } from './raw/crc64.ts';
 export { localCompaction } from './server/compaction.ts';
 export { NODE_FILE, refuseForeignDirectory, refuseNodeDirectory } from './server/foreign-directory.ts';
 export { retryUntilPdResponds } from './server/join-cluster.ts';
-export { allPairsOf, copyInMemory, copyToDirectory, engineOfPairs, expireHistory } from './server/memory-copies.ts';
+export {
+  allPairsOf,
+  copyInMemory,
+  copyToDirectory,
+  engineOfPairs,
+  expireHistory,
+  readTimestampFloorMs,
+} from './server/memory-copies.ts';
 export { MemoryStore } from './server/memory-store.ts';
 export { installReplacementStore } from './server/replacement.ts';
 export { openStandaloneStore } from './server/standalone-store.ts';

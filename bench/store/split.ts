@@ -87,6 +87,7 @@ function percentile(sorted: readonly number[], share: number): number {
 const directory = await mkdtemp(join(tmpdir(), 'shoal-split-'));
 const oracle = await LocalTimestampOracle.open({
   clock: realEnv.clock,
+  timers: realEnv.timers,
   disk: realEnv.disk,
   path: join(directory, 'tso'),
 });

@@ -20,6 +20,7 @@ async function main(): Promise<void> {
   const store = await openStore(realEnv, { directory: join(directory, 'store') });
   const oracle = await LocalTimestampOracle.open({
     clock: realEnv.clock,
+    timers: realEnv.timers,
     disk: realEnv.disk,
     path: join(directory, 'tso'),
   });

@@ -1,7 +1,7 @@
 /** Finds the problems that PD does not see: processes that do not respond, and what the processes report themselves. */
 
-import { type Problem, problem } from '../../pd/index.ts';
-import { MAX_SKEW_MS, type MemberReport } from '../../sql/index.ts';
+import { MAX_SKEW_MS, type Problem, problem } from '../../pd/index.ts';
+import type { MemberReport } from '../../sql/index.ts';
 import { nodeAddressOf } from './nodes.ts';
 import type { PdHealth, StoreSummary } from './pd-health.ts';
 import type { MetricReport } from './samples.ts';

@@ -6,22 +6,49 @@
  * already persisted. After a restart or a change of leader, the oracle starts at that bound, so no timestamp is issued
  * twice, even if the clocks are wrong.
  *
+ * A timestamp also dates its commit, for AS OF and point-in-time restore, so it must not be ahead of the wall clock. The
+ * caller therefore waits for the clock before it starts at a bound (`untilClockReaches`). The counter follows the
+ * microseconds of the clock, so that a time also separates the commits within one millisecond.
+ *
  * Leases and lock TTLs are measured in timestamps, so timestamps must not stand still. If the wall clock is set far
  * back, they keep advancing with the monotonic clock, but more slowly, so that the wall clock eventually catches up.
  */
 
-import { assert, type Clock, composeTs, LOGICALS_PER_MS, type Ts } from '../../base/index.ts';
+import {
+  assert,
+  type Clock,
+  composeTs,
+  type Env,
+  LOGICALS_PER_MICRO,
+  LOGICALS_PER_MS,
+  pause,
+  type Ts,
+} from '../../base/index.ts';
 
-/** How far ahead of use the durable bound is kept (PD's tso-save-interval). */
-export const TSO_SAVE_WINDOW_MS = 3000;
+/**
+ * How far ahead of use the durable bound is kept (PD's tso-save-interval). It is the longest wait after a crash, and an
+ * election takes about as long.
+ */
+export const TSO_SAVE_WINDOW_MS = 1200;
+/** Timestamps that differ from the wall clock by more than this are skewed. Gateways record that, and no start waits. */
+export const MAX_SKEW_MS = 5000;
 /** The default fraction by which timestamps slow down while they are far ahead of the wall clock. */
 export const CLOCK_SLEW_FRACTION = 0.01;
-/** Timestamps that are ahead by no more than this, as after a restart, wait for the wall clock. */
+/** Timestamps that are ahead by no more than this, because the clock was set back, wait for the wall clock. */
 const MAX_WALL_CLOCK_WAIT_MS = 10_000;
 /** How far the durable bound is kept ahead of timestamps that wait for the wall clock. Only the counter uses it up. */
 const WAITING_SAVE_WINDOW_MS = 10;
 /** When the logical counter would exceed this value, the physical part advances even though the clock has not. */
 const MAX_LOGICAL_COUNTER = LOGICALS_PER_MS - 1;
+
+/** Waits until the wall clock shows `boundMs`, unless that is so far ahead that the clock must have been set back. */
+export async function untilClockReaches(
+  { clock, timers }: Pick<Env, 'clock' | 'timers'>,
+  boundMs: number,
+): Promise<void> {
+  const aheadMs = boundMs - clock.nowMs();
+  if (aheadMs > 0 && aheadMs <= MAX_SKEW_MS) await pause(timers, aheadMs);
+}
 
 export class TimestampState {
   #physicalMs: number;
@@ -43,7 +70,7 @@ export class TimestampState {
 
   /** Returns the time to pass to `take` and `nextBoundToPersistMs`: the wall clock, unless that is far behind the timestamps. */
   nowMs(clock: Clock, slewFraction: number = CLOCK_SLEW_FRACTION): number {
-    const wallMs = clock.nowMs();
+    const wallMs = clock.nowMicros() / 1000;
     const monotonicMs = clock.monotonicMs();
     const elapsedMs = monotonicMs - (this.#monotonicMs ?? monotonicMs);
     this.#monotonicMs = monotonicMs;
@@ -51,7 +78,7 @@ export class TimestampState {
     const runningMs = this.#fractionalPhysicalMs + elapsedMs * (1 - slewFraction);
     this.#fractionalPhysicalMs =
       runningMs - wallMs > MAX_WALL_CLOCK_WAIT_MS ? runningMs : Math.max(this.#fractionalPhysicalMs, wallMs);
-    return Math.floor(this.#fractionalPhysicalMs);
+    return this.#fractionalPhysicalMs;
   }
 
   /** Returns the next bound to persist, or undefined while the current one is far enough ahead. */
@@ -72,6 +99,11 @@ export class TimestampState {
     this.#fractionalPhysicalMs = Math.max(this.#fractionalPhysicalMs, physicalMs);
   }
 
+  /** The least bound above all timestamps that were issued. */
+  get leastBoundMs(): number {
+    return this.#physicalMs + 1;
+  }
+
   /** Records that `boundMs` has been persisted. */
   markBoundPersisted(boundMs: number): void {
     assert(boundMs >= this.#persistedUpperBoundMs, 'the durable bound never goes back');
@@ -86,10 +118,13 @@ export class TimestampState {
     assert(count > 0 && count < LOGICALS_PER_MS, 'a batch fits the logical counter');
     let physicalMs = this.#physicalMs;
     let logical = this.#logical;
-    if (nowMs > physicalMs) {
-      physicalMs = nowMs;
-      logical = 0;
-    } else if (logical + count > MAX_LOGICAL_COUNTER) {
+    const wholeMs = Math.floor(nowMs);
+    if (wholeMs >= physicalMs) {
+      const least = Math.round((nowMs - wholeMs) * 1000) * LOGICALS_PER_MICRO;
+      if (wholeMs > physicalMs || least > logical) logical = least;
+      physicalMs = wholeMs;
+    }
+    if (logical + count > MAX_LOGICAL_COUNTER) {
       physicalMs += 1;
       logical = 0;
     }

@@ -37,12 +37,17 @@ export class LeaderTimestampOracle extends DurableTimestampOracle {
   readonly #term: number;
 
   constructor(replica: Replica, clock: Clock) {
+    const { term } = replica;
+    // In a later term, the bound may be that of a successor.
+    const write = (boundMs: number): Promise<void> =>
+      replica.term === term ? replica.write(tsoBoundChange(boundMs)) : Promise.reject(notLeaderError());
     super(clock, tsoBoundInMap(replica.replicatedState), {
-      save: (boundMs) => replica.write(tsoBoundChange(boundMs)),
+      save: write,
+      lower: write,
       close: () => Promise.resolve(),
     });
     this.#replica = replica;
-    this.#term = replica.term;
+    this.#term = term;
   }
 
   /** Rejects with PdError 'unavailable' when this is no longer the leader of its term. */

@@ -56,7 +56,13 @@ export class MajorityClock {
     this.#machine = machine;
     this.#group = group;
     const nowMs = (): number => this.#groupMs() ?? machine.nowMs();
-    this.clock = { ...machine, nowMs, nowMicros: () => nowMs() * 1000, monotonicMs: () => machine.monotonicMs() };
+    const nowMicros = (): number => {
+      const groupMicros = nowMs() * 1000;
+      const ownMicros = machine.nowMicros();
+      // The group's time is usually the member's own clock, which is more precise.
+      return Math.abs(ownMicros - groupMicros) < 2000 ? ownMicros : groupMicros;
+    };
+    this.clock = { ...machine, nowMs, nowMicros, monotonicMs: () => machine.monotonicMs() };
   }
 
   /** Returns the time, or undefined if it rests on a single clock. Members of earlier versions send no readings. */

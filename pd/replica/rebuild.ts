@@ -86,8 +86,8 @@ export function rebuildStateFromStores(known: SharedMap, witnesses: readonly Sto
 }
 
 /**
- * Returns how long the clock needs to pass the safety gap of a rebuilt state. Timestamps that started sooner would stay
- * ahead of it for many minutes. The result is capped, because a longer distance is due to a wrong clock.
+ * Returns how long the clock needs to pass the safety gap of a rebuilt state. A leader does not wait that long
+ * by itself. The result is capped, because a longer distance is due to a wrong clock.
  */
 export function safetyGapLeftMs(rebuilt: SharedMap, nowMs: number): number {
   return Math.min(Math.max(0, tsoBoundInMap(rebuilt) - nowMs), TIMESTAMP_SAFETY_GAP_MS + 2 * TSO_SAVE_WINDOW_MS);

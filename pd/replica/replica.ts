@@ -133,6 +133,8 @@ export class Replica {
   #isClosed = false;
   /** Why this member has stopped taking part in its group. */
   failure: Error | undefined;
+  /** Called just before a leader transfer ends this member's service. What it writes reaches the next leader. */
+  beforeTransfer: (() => void) | undefined;
 
   private constructor(options: ReplicaOptions) {
     const { clock, random, rounds } = options;
@@ -355,6 +357,7 @@ export class Replica {
     others.sort((a, b) => (progress.get(b)?.match ?? 0) - (progress.get(a)?.match ?? 0));
     const to = memberId ?? others.find((id) => this.health.worseFaultOf(id) === undefined) ?? others[0];
     if (to === undefined || to === this.memberId) return;
+    this.beforeTransfer?.();
     this.#lease.revokeForTransfer();
     this.#tickAfter(1);
     this.#notifyListeners();

@@ -1,8 +1,8 @@
 /**
  * A highly available PD: a member of PD's Raft group, which runs a PlacementDriver while it is the leader.
  *
- * Before a new leader serves requests, it only has to persist a new upper bound for timestamps. It starts with its
- * cached list of regions, and updates that list from region heartbeats.
+ * Before a new leader serves requests, it only has to wait until its clock has reached the upper bound for timestamps, and
+ * to persist a new one. It starts with its cached list of regions, and updates that list from region heartbeats.
  */
 
 import {
@@ -18,6 +18,7 @@ import {
   whyTooNew,
 } from '../../base/index.ts';
 import type { Message } from '../../raft/index.ts';
+import { untilClockReaches } from '../cluster/tso.ts';
 import { rejectPdRequest } from '../protocol/messages.ts';
 import type { ScheduleConfig } from '../schedule/config.ts';
 import { PlacementDriver } from '../server/placement-driver.ts';
@@ -42,6 +43,7 @@ import {
   memberRemoval,
   memberStartedChange,
   membersInMap,
+  tsoBoundInMap,
 } from './shared-state.ts';
 
 export interface ReplicatedPdOptions {
@@ -317,7 +319,10 @@ export class ReplicatedPd {
     }
     const tooNew = whyTooNew('the cluster', state.featureVersion);
     if (tooNew !== undefined) throw new ConfigError(tooNew);
+    await untilClockReaches(env, tsoBoundInMap(replica.replicatedState));
+    if (this.#term !== term || this.#isClosed) return;
     const oracle = new LeaderTimestampOracle(replica, env.clock);
+    replica.beforeTransfer = () => void oracle.stop();
     await oracle.extendUpperBound();
     await this.#pendingStepDown;
     if (this.#term !== term || this.#isClosed) return;

@@ -1,16 +1,20 @@
 /**
  * A timestamp oracle (TSO) that issues timestamps only below a persisted upper bound. The caller supplies the storage
  * for that bound. While timestamps are below the bound, they are returned synchronously. The next bound is persisted in
- * the background, before the current one is reached.
+ * the background, before the current one is reached. An oracle that stops in order lowers the bound to its last
+ * timestamp, so that its successor need not wait for the clock.
  */
 
 import { type Clock, reportIfBug, type Ts, type ValueOrPromise } from '../../base/index.ts';
 import type { TimestampOracle } from '../client/timestamp-oracle.ts';
 import { CLOCK_SLEW_FRACTION, TimestampState } from '../cluster/tso.ts';
+import { PdError } from '../protocol/messages.ts';
 
 export interface TsoBoundStorage {
   /** Resolves when `boundMs` is durable, so that the next PD instance will read it. */
   save(boundMs: number): Promise<void>;
+  /** Replaces the bound by a lower one, after all earlier calls of `save`. A failure may leave either of them. */
+  lower(boundMs: number): Promise<void>;
   close(): Promise<void>;
 }
 
@@ -21,6 +25,7 @@ export class DurableTimestampOracle implements TimestampOracle {
   readonly #boundStorage: TsoBoundStorage;
   readonly #state: TimestampState;
   #pendingBoundSave: Promise<void> | undefined;
+  #stopping: Promise<void> | undefined;
 
   /** `durableMs` is the last persisted bound, or 0 for a new cluster. */
   constructor(clock: Clock, durableMs: number, keeper: TsoBoundStorage) {
@@ -29,7 +34,14 @@ export class DurableTimestampOracle implements TimestampOracle {
     this.#state = new TimestampState(durableMs, clock.nowMs());
   }
 
+  /** Refuses all further requests, and lowers the bound. If that fails, the successor only has to wait. */
+  stop(): Promise<void> {
+    this.#stopping ??= this.#boundStorage.lower(this.#state.leastBoundMs).catch(reportIfBug);
+    return this.#stopping;
+  }
+
   async close(): Promise<void> {
+    await this.stop();
     await this.#pendingBoundSave?.catch(reportIfBug);
     await this.#boundStorage.close();
   }
@@ -40,6 +52,8 @@ export class DurableTimestampOracle implements TimestampOracle {
 
   /** Allocates `count` consecutive timestamps and returns the last. `count` must be positive and below 2^18. */
   getTsBatch(count: number): ValueOrPromise<Ts> {
+    if (this.#stopping !== undefined)
+      return Promise.reject(new PdError('unavailable', 'the timestamp oracle has stopped'));
     const nowMs = this.#state.nowMs(this.#clock, this.slewFraction());
     const ts = this.#state.take(nowMs, count);
     if (ts === undefined) return this.extendUpperBound().then(() => this.getTsBatch(count));
@@ -66,7 +80,7 @@ export class DurableTimestampOracle implements TimestampOracle {
 
   async #persistUpperBound(): Promise<void> {
     const boundMs = this.#state.nextBoundToPersistMs(this.#state.nowMs(this.#clock, this.slewFraction()));
-    if (boundMs === undefined) return;
+    if (boundMs === undefined || this.#stopping !== undefined) return;
     await this.#boundStorage.save(boundMs);
     this.#state.markBoundPersisted(boundMs);
   }

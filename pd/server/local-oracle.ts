@@ -2,16 +2,20 @@
  * The timestamp oracle (TSO) of a standalone PD. It persists an upper bound on the issued timestamps in one small file.
  *
  * The file stays open and is overwritten in place, which needs neither disk space nor a new file descriptor.
- * Timestamps, and therefore reads, keep working when either runs out. The bound only grows and always has the same
- * number of digits, so a torn write never leaves a value below the previous one.
+ * Timestamps, and therefore reads, keep working when either runs out. Such a write only raises the bound and keeps its
+ * number of digits, so a torn one never leaves a value below the previous one. A clean stop replaces the file.
  */
 
-import { type Clock, type Disk, DiskError, type DiskFile } from '../../base/index.ts';
-import { TSO_SAVE_WINDOW_MS } from '../cluster/tso.ts';
+import { type Clock, type Disk, DiskError, type DiskFile, reportIfBug, type Timers } from '../../base/index.ts';
+import { untilClockReaches } from '../cluster/tso.ts';
 import { DurableTimestampOracle, type TsoBoundStorage } from './bounded-oracle.ts';
+
+/** No release has kept its bound further ahead of the clock than this. */
+const LOST_BOUND_AHEAD_MS = 3000;
 
 export interface LocalOracleOptions {
   readonly clock: Clock;
+  readonly timers: Timers;
   readonly disk: Disk;
   /** File that holds the bound, e.g. DATA-DIR/pd/tso. */
   readonly path: string;
@@ -34,20 +38,31 @@ class TsoUpperBoundFile implements TsoBoundStorage {
   readonly #path: string;
   #file: DiskFile | undefined;
   #storedDigitCount = 0;
+  #lastSave: Promise<void> | undefined;
 
   constructor(disk: Disk, path: string) {
     this.#disk = disk;
     this.#path = path;
   }
 
-  async save(boundMs: number): Promise<void> {
+  save(boundMs: number): Promise<void> {
     const text = Buffer.from(String(boundMs), 'latin1');
-    if (this.#file !== undefined && text.length === this.#storedDigitCount) await this.#file.writeDurably(0, [text]);
-    else await this.#replaceFile(text);
+    const file = text.length === this.#storedDigitCount ? this.#file : undefined;
+    this.#lastSave = file === undefined ? this.#replaceFile(text) : file.writeDurably(0, [text]);
+    return this.#lastSave;
+  }
+
+  async lower(boundMs: number): Promise<void> {
+    await this.#lastSave?.catch(reportIfBug);
+    // Windows cannot replace a file that is open.
+    await this.close();
+    await this.#disk.replaceFile(this.#path, Buffer.from(String(boundMs), 'latin1'));
   }
 
   async close(): Promise<void> {
-    await this.#file?.close();
+    const file = this.#file;
+    this.#file = undefined;
+    await file?.close();
   }
 
   /** Opens the file, whose bound has `digits` digits. */
@@ -69,13 +84,13 @@ class TsoUpperBoundFile implements TsoBoundStorage {
 }
 
 export class LocalTimestampOracle extends DurableTimestampOracle {
-  /** Reads the durable bound and persists a new one. */
-  static async open({ clock, disk, path, wasUsed = false }: LocalOracleOptions): Promise<LocalTimestampOracle> {
+  /** Reads the durable bound, waits until the clock has reached it, and persists a new one. */
+  static async open({ clock, timers, disk, path, wasUsed = false }: LocalOracleOptions): Promise<LocalTimestampOracle> {
     const durableMs = await readTsoUpperBound(disk, path);
     const file = new TsoUpperBoundFile(disk, path);
     if (durableMs > 0) await file.open(String(durableMs).length);
-    // After a restart, timestamps run ahead of the clock by up to the width of the bound.
-    const leastMs = durableMs === 0 && wasUsed ? clock.nowMs() + TSO_SAVE_WINDOW_MS : durableMs;
+    const leastMs = durableMs === 0 && wasUsed ? clock.nowMs() + LOST_BOUND_AHEAD_MS : durableMs;
+    await untilClockReaches({ clock, timers }, leastMs);
     const oracle = new LocalTimestampOracle(clock, leastMs, file);
     await oracle.extendUpperBound();
     return oracle;

@@ -206,6 +206,7 @@ export class PlacementDriver {
     const state = await openStateFile(disk, `${directory}/cluster`, newState);
     const oracle = await LocalTimestampOracle.open({
       clock,
+      timers,
       disk,
       path: `${directory}/tso`,
       wasUsed: options.clusterId !== undefined,

@@ -9,6 +9,7 @@
 import { type Logger, PeriodicTask, physicalMsOf, reportIfBug } from '../../base/index.ts';
 import { findTimeZone, SqlError } from '../../engine/index.ts';
 import { quoteQualified } from '../../parser/index.ts';
+import { MAX_SKEW_MS } from '../../pd/index.ts';
 import { TransactionError } from '../../tikv-lite/index.ts';
 import { isSameLease, type JobLease } from '../coordination/membership/job-lease.ts';
 import { dueAt, hasScheduleEnded, nextDueOrEnd } from '../execution/program/event-times.ts';
@@ -18,7 +19,6 @@ import { inTransaction } from '../metadata/metadata-transaction.ts';
 import { putBinlogMetadata } from '../schema/catalog/binlog-records.ts';
 import type { Catalog } from '../schema/catalog/catalog.ts';
 import { changedObjects, type Databases, programsOf } from '../schema/catalog/versions/databases.ts';
-import { MAX_SKEW_MS } from '../session/cluster/clock-skew.ts';
 import { runEvent } from '../session/commands/programs/run-event.ts';
 import type { ClientSession } from '../session/dispatch/client-session.ts';
 import { openInternalSession } from '../session/dispatch/internal-session.ts';

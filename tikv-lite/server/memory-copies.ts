@@ -74,7 +74,8 @@ export async function copyInMemory({ node, pd }: Pick<StandaloneStore, 'node' | 
 /** Writes a store with this data into the directory. It replaces the existing one at the next open. */
 export async function copyToDirectory(env: Env, data: MemoryEngine, directory: string): Promise<void> {
   const leastMs = readTimestampFloorMs(data);
-  const clock = { ...env.clock, nowMs: () => Math.max(leastMs, env.clock.nowMs()) };
+  const nowMs = (): number => Math.max(leastMs, env.clock.nowMs());
+  const clock = { ...env.clock, nowMs, nowMicros: () => 1000 * nowMs() };
   await stageReplacementStore(env.disk, directory, async (place) => {
     const options = { directory: place, pdDirectory: `${place}/pd`, address: NO_ADDRESS, cacheBytes: 0 };
     const made = await openStandaloneStore({ ...env, clock }, options);

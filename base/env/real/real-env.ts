@@ -16,6 +16,7 @@ const realClock: Clock = {
   nowMicros: wallClock(
     () => Date.now(),
     () => performance.now(),
+    performance.timeOrigin,
   ),
   monotonicMs: () => performance.now(),
   idleMs,

@@ -1,10 +1,11 @@
 /**
  * A wall clock with microsecond resolution. The system clock has only milliseconds, but follows clock adjustments and
  * keeps running while the machine sleeps. The monotonic clock does neither, so it is used only to interpolate within a
- * millisecond.
+ * millisecond. `knownOriginMs` is the exact time at which it showed zero. Without it, the first readings are up to a
+ * millisecond early.
  */
-export function wallClock(nowMs: () => number, monotonicMs: () => number): () => number {
-  let originMs = nowMs() - monotonicMs();
+export function wallClock(nowMs: () => number, monotonicMs: () => number, knownOriginMs?: number): () => number {
+  let originMs = knownOriginMs ?? nowMs() - monotonicMs();
   return () => {
     const wall = nowMs();
     const monotonic = monotonicMs();

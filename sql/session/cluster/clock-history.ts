@@ -4,12 +4,12 @@
  * stored in the cluster and included in the binlog backup.
  */
 
-import { composeTs, type Key, keyOf, reportIfBug, type Ts } from '../../../base/index.ts';
+import { composeTs, type Key, keyOf, lastTsOfMicros, physicalMsOf, reportIfBug, type Ts } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
-import { CLOCK_SLEW_FRACTION } from '../../../pd/index.ts';
+import { CLOCK_SLEW_FRACTION, MAX_SKEW_MS } from '../../../pd/index.ts';
 import type { ClusterClock, Storage } from '../../../tikv-lite/index.ts';
 import { inTransaction } from '../../metadata/metadata-transaction.ts';
-import { type ClockSample, ClockSkew, isSkewed, MAX_SKEW_MS, skewOf } from './clock-skew.ts';
+import { type ClockSample, ClockSkew, isSkewed, skewOf } from './clock-skew.ts';
 
 const PERIODS_KEY: Key = keyOf('mshoal:clock:skewed-periods');
 /** Beyond this many periods, the two oldest are merged. */
@@ -84,14 +84,21 @@ export class ClockHistory {
     return decode(await this.#storage.getLatest(PERIODS_KEY));
   }
 
-  /** Returns the timestamp at which the wall clock showed `timeMs`. Throws 8135 if that is not known. */
-  async timestampAt(timeMs: number): Promise<Ts> {
+  /** Returns the timestamp at which the wall clock showed `micros`. Throws 8135 if that is not known. */
+  async timestampAt(micros: number): Promise<Ts> {
     await this.observe();
+    const ts = lastTsOfMicros(1000 * (await this.#timestampMsAt(Math.floor(micros / 1000))) + (micros % 1000));
+    const nowTs = await this.#storage.currentTs();
+    // The rest of the current millisecond is not refused as the future, because no two clocks agree that closely.
+    return ts > nowTs && physicalMsOf(ts) === physicalMsOf(nowTs) ? nowTs : ts;
+  }
+
+  async #timestampMsAt(timeMs: number): Promise<number> {
     const knownMs = this.skew.timestampMsAt(timeMs);
-    if (knownMs !== undefined) return composeTs(knownMs, 0);
+    if (knownMs !== undefined) return knownMs;
     const reason = whyTimeIsUnreliable(await this.periods(), timeMs);
     if (reason !== undefined) throw sqlErrors.invalidAsOf(`${reason}; set tidb_snapshot to a TSO instead`);
-    return composeTs(timeMs, 0);
+    return timeMs;
   }
 
   async #recordSample(sample: ClockSample): Promise<void> {

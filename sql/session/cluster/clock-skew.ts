@@ -4,11 +4,9 @@
  */
 
 import { physicalMsOf } from '../../../base/index.ts';
-import { CLOCK_SLEW_FRACTION } from '../../../pd/index.ts';
+import { CLOCK_SLEW_FRACTION, MAX_SKEW_MS } from '../../../pd/index.ts';
 import { type ClusterClock, type Storage, TransactionError } from '../../../tikv-lite/index.ts';
 
-/** Smaller skew is normal: a new PD leader starts up to 3 seconds ahead. */
-export const MAX_SKEW_MS = 5000;
 const MAX_STABLE_CLOCK_INTERVALS = 16;
 const MAX_SAMPLE_LATENCY_MS = 2000;
 const SAMPLE_ATTEMPTS = 3;

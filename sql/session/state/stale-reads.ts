@@ -4,7 +4,7 @@
  * A write that has AS OF clauses reads only the tables with such a clause at that timestamp.
  */
 
-import { composeTs, MAX_TS, MICROS_PER_MS, type Ts } from '../../../base/index.ts';
+import { composeTs, MAX_TS, type Ts } from '../../../base/index.ts';
 import {
   DateTime,
   type Datum,
@@ -196,7 +196,7 @@ async function evaluateTimestamp(session: SessionWith<'clockHistory'>, text: str
   const micros = local.hasZeroPart
     ? 0
     : instantOf(isInstant ? local : resolveAmbiguousLocalTime(session, local), session.state.timeZone);
-  return session.server.clockHistory.timestampAt(Math.floor(Math.max(0, micros) / MICROS_PER_MS));
+  return session.server.clockHistory.timestampAt(Math.max(0, micros));
 }
 
 async function toDateTime({ statements }: Session, given: TypedValue): Promise<DateTime | null> {

@@ -13,7 +13,7 @@ async function clusterFile() {
   await world.settle((await open()).close());
   const text = Buffer.from((await world.settle(machine.disk.readFile(PATH))) ?? []).toString();
   const write = (changed: string) => world.settle(machine.disk.replaceFile(PATH, Buffer.from(changed)));
-  return { open, text, write };
+  return { world, open, text, write };
 }
 
 test('PD fails to open a state file with a changed digit, and names the file', async () => {
@@ -23,7 +23,7 @@ test('PD fails to open a state file with a changed digit, and names the file', a
 });
 
 test('PD opens a state file of an earlier version that has no checksum', async () => {
-  const { open, text, write } = await clusterFile();
+  const { world, open, text, write } = await clusterFile();
   await write(text.replace(/,\n "checksum": "\w+"/, ''));
-  await (await open()).close();
+  await world.settle((await open()).close());
 });

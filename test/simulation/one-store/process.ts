@@ -84,6 +84,7 @@ export class StoreProcess {
     });
     const local = await LocalTimestampOracle.open({
       clock: machine.clock,
+      timers: machine.timers,
       disk: machine.disk,
       path: `${DIRECTORY}/tso`,
     });

@@ -151,7 +151,7 @@ test('a raised slew rate ends a skew sooner, and times before and after the chan
   await pd.admin.ask({ kind: 'set', name: 'clock-slew-percent', value: '50' });
   await pass(600);
   for (const [wallMs, timestampMs] of seen)
-    assert.ok(Math.abs(physicalMsOf(await history.timestampAt(wallMs)) - timestampMs) < 2000, `at ${wallMs}`);
+    assert.ok(Math.abs(physicalMsOf(await history.timestampAt(1000 * wallMs)) - timestampMs) < 2000, `at ${wallMs}`);
   assert.doesNotMatch(whyTimeIsUnreliable(await history.periods(), START_MS + 60_000)!, /TSO/);
   await pass(600);
   assert.equal(physicalMsOf(await pd.getTs()), clock.nowMs());
@@ -162,6 +162,8 @@ function movableWallClock(t: TestContext): { aheadMs: number } {
   const state = { aheadMs: 0 };
   const nowMs = realEnv.clock.nowMs.bind(realEnv.clock);
   t.mock.method(realEnv.clock, 'nowMs', () => nowMs() + state.aheadMs);
+  const nowMicros = realEnv.clock.nowMicros.bind(realEnv.clock);
+  t.mock.method(realEnv.clock, 'nowMicros', () => nowMicros() + 1000 * state.aheadMs);
   return state;
 }
 

@@ -73,7 +73,12 @@ async function openAll(world: SimulatedWorld, engine: CrashableEngine, machine: 
     cacheBytes: 1 << 20,
     openEngine: () => Promise.resolve(engine.open()),
   });
-  const oracle = await LocalTimestampOracle.open({ clock: machine.clock, disk: machine.disk, path: '/tso' });
+  const oracle = await LocalTimestampOracle.open({
+    clock: machine.clock,
+    timers: machine.timers,
+    disk: machine.disk,
+    path: '/tso',
+  });
   const { clock, timers } = machine;
   return { store, storage: await openStorage({ regions: store.regions, oracle, clock, timers }), world };
 }

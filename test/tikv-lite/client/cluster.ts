@@ -126,7 +126,12 @@ interface ClusterOptions {
 export async function openCluster(options: ClusterOptions = {}): Promise<Cluster> {
   const world = new SimulatedWorld(options.seed ?? 1);
   const machine = world.machine('store');
-  const opening = LocalTimestampOracle.open({ clock: machine.clock, disk: machine.disk, path: 'tso' });
+  const opening = LocalTimestampOracle.open({
+    clock: machine.clock,
+    timers: machine.timers,
+    disk: machine.disk,
+    path: 'tso',
+  });
   const oracle = await world.settle(opening);
   const edges = [keyOf(''), ...(options.splitKeys ?? (options.splits ?? []).map((text) => keyOf(text)))];
   const memory = new MemoryEngine();

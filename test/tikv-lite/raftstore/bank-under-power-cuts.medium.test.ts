@@ -25,7 +25,7 @@ async function open(machine: SimulatedMachine, engine: CrashableEngine): Promise
     openEngine: () => Promise.resolve(engine.open()),
   });
   const { clock, timers, disk } = machine;
-  const oracle = await LocalTimestampOracle.open({ clock, disk, path: '/data/tso' });
+  const oracle = await LocalTimestampOracle.open({ clock, timers, disk, path: '/data/tso' });
   return { oracle, storage: await openStorage({ regions: store.regions, oracle, clock, timers }) };
 }
 

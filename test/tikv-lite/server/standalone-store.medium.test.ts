@@ -125,10 +125,10 @@ test('a standalone store does not split hot regions', async () => {
 test('a data directory from a version without an embedded placement driver keeps its data and reuses no id', async () => {
   const host = new Host(4);
   const { machine, world, memory } = host;
-  const { clock, disk } = machine;
+  const { clock, timers, disk } = machine;
   await world.settle(disk.makeDirectory('/data'));
   await world.settle(disk.makeDirectory('/data/pd'));
-  const oracle = await world.settle(LocalTimestampOracle.open({ clock, disk, path: '/data/pd/tso' }));
+  const oracle = await world.settle(LocalTimestampOracle.open({ clock, timers, disk, path: '/data/pd/tso' }));
   const old = await world.settle(openStore(machine, { directory: '/data', openEngine: async () => memory.open() }));
   const before = await world.settle(Promise.resolve(oracle.getTs()));
   const [whole] = old.regions;
