@@ -127,19 +127,30 @@ export async function readShipperRecord(storage: Storage): Promise<ShipperRecord
 }
 
 /**
- * Acquires or renews the uploader's lease. Returns false if another gateway holds it. It expires by time, because a running
- * gateway may no longer reach the target.
+ * Acquires or renews the uploader's lease, and returns the new record, or undefined if another gateway holds it. It expires
+ * by time, because a running gateway may no longer reach the target.
+ *
+ * A new uploader does not know yet how far the last one came, so the stored progress never goes back.
  */
 export function acquireShipperLease(
   storage: Storage,
   leases: JobLeases,
-  status: LogBackupStatus | undefined,
-): Promise<boolean> {
+  own: LogBackupStatus | undefined,
+): Promise<ShipperRecord | undefined> {
   return inTransaction(storage, async (transaction) => {
-    const lease = await leases.acquire(transaction, decode<ShipperRecord>(await transaction.get(SHIPPER_LEASE_KEY)));
-    const untilMs = physicalMsOf(transaction.startTs) + LEASE_MS;
-    if (lease !== undefined)
-      transaction.put(SHIPPER_LEASE_KEY, encode({ ...lease, untilMs, status } satisfies ShipperRecord));
-    return lease !== undefined;
+    const found = decode<ShipperRecord>(await transaction.get(SHIPPER_LEASE_KEY));
+    const lease = await leases.acquire(transaction, found);
+    if (lease === undefined) return undefined;
+    const status = own === undefined ? found?.status : withProgressOf(found?.status, own);
+    const record = { ...lease, untilMs: physicalMsOf(transaction.startTs) + LEASE_MS, status };
+    transaction.put(SHIPPER_LEASE_KEY, encode(record));
+    return record;
   });
+}
+
+/** Returns `status` with the time that `earlier` has reached in the same target, if that is later. */
+export function withProgressOf(earlier: LogBackupStatus | undefined, status: LogBackupStatus): LogBackupStatus {
+  return earlier?.target === status.target && earlier.reachedMs > status.reachedMs
+    ? { ...status, reachedMs: earlier.reachedMs }
+    : status;
 }

@@ -28,7 +28,9 @@ import {
   readLastBackupMs,
   readLogBackupTask,
   readShipperRecord,
+  type ShipperRecord,
   secondTargetError,
+  withProgressOf,
   writeLogBackupTask,
 } from './log-record.ts';
 import { BinlogResetError, LEASE_RENEW_MS, LogUpload, type LogUploadOptions } from './log-upload.ts';
@@ -67,6 +69,8 @@ export class LogShipper {
   #retentionClockReadAtMs = Number.NEGATIVE_INFINITY;
   /** The last status before the upload failed. */
   #statusBeforeFailure: LogBackupStatus | undefined;
+  /** The status in the lease when this gateway last wrote it. */
+  #storedStatus: LogBackupStatus | undefined;
   /** The number of consecutive failures. */
   #failures = 0;
   #leaseRenewedAtMs = Number.NEGATIVE_INFINITY;
@@ -181,7 +185,8 @@ export class LogShipper {
     });
   }
 
-  #withCurrentLag(status: LogBackupStatus): LogBackupStatus {
+  #withCurrentLag(known: LogBackupStatus): LogBackupStatus {
+    const status = withProgressOf(this.#storedStatus, known);
     const lagMs = this.#options.sql.context.clockHistory.skew.nowMs() - status.reachedMs;
     return { ...status, lagSeconds: Math.max(0, Math.round(lagMs / 1000)) };
   }
@@ -192,9 +197,16 @@ export class LogShipper {
     const order = await readLogBackupTask(storage);
     if (order === undefined) return undefined;
     this.#activeUpload?.forceProgressSave();
-    const known = this.localStatus ?? (await readShipperRecord(storage))?.status;
+    const stored = await readShipperRecord(storage);
+    const known = this.#isOtherUploader(stored) ? stored?.status : (this.localStatus ?? stored?.status);
     const status = known?.target === order.target ? known : this.#initialStatus(order);
     return this.#withCurrentLag({ ...status, schedule: order.schedule });
+  }
+
+  #isOtherUploader(record: ShipperRecord | undefined): boolean {
+    const { catalog, context } = this.#options.sql;
+    const isHeld = (record?.untilMs ?? 0) > context.clockHistory.skew.nowMs();
+    return catalog.isShared && isHeld && record?.owner !== catalog.leases.owner;
   }
 
   #initialStatus({ target, sinceMs }: LogBackupTask): LogBackupStatus {
@@ -214,6 +226,9 @@ export class LogShipper {
       if (isReplaced || this.#activeUpload?.isOutdated === true) await this.#stopShipping();
       if (this.#statusBeforeFailure?.target !== order?.target) this.#statusBeforeFailure = undefined;
       if (order === undefined) return;
+      // The failure of this gateway is over once another one has taken over.
+      if (this.#statusBeforeFailure !== undefined && this.#isOtherUploader(await readShipperRecord(storage)))
+        this.#statusBeforeFailure = undefined;
       if (!(await this.#mayShip(order))) return await this.#stopShipping();
       this.#statusBeforeFailure ??= this.#activeUpload === undefined ? this.#initialStatus(order) : undefined;
       const target = this.#activeUpload?.target ?? (await this.#open(order));
@@ -293,7 +308,9 @@ export class LogShipper {
     const isDue = nowMs - this.#leaseRenewedAtMs >= LEASE_RENEW_MS || health !== this.#publishedHealth;
     if (this.#activeUpload !== undefined && !isDue) return true;
     if (this.#activeUpload === undefined && !(await this.#canReachTarget(order))) return false;
-    if (!(await acquireShipperLease(storage, this.#options.sql.catalog.leases, this.localStatus))) return false;
+    const record = await acquireShipperLease(storage, this.#options.sql.catalog.leases, this.localStatus);
+    if (record === undefined) return false;
+    this.#storedStatus = record.status;
     [this.#leaseRenewedAtMs, this.#publishedHealth] = [nowMs, health];
     return true;
   }

@@ -29,7 +29,7 @@ export async function openFlight(
   const { openFlightServer } = await import('../sql/protocol/flight/index.ts');
   const options = {
     sessions: sql.sessions,
-    version: sql.context.version,
+    version: () => sql.context.version,
     newConnectionId: () => server.newConnectionId(),
     address: { host, port },
     certificate: isEncrypted ? toRpcCertificate(await certificate.current()) : undefined,

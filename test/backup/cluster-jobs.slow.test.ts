@@ -52,6 +52,21 @@ test('all nodes show a killed backup as failed, and a good one through any node 
     );
 });
 
+test('any node restores a table with the commits just before its drop, and a failed start shows on all', async (context) => {
+  const [a, b, c, store] = await openSites(context);
+  await startThree([a, b, c]);
+  await assert.rejects(a.column(`BACKUP LOGS TO '${a.directory}' RETENTION = '14d'`), /holds no backups/);
+  for (const site of [a, b, c]) await eventually(async () => assert.deepEqual(await reportOf(site), FAILED));
+  for (const what of ['LOGS', 'DATABASE *']) await a.column(`BACKUP ${what} TO '${store.directory}'`);
+  for (const [at, site] of [a, b, c].entries()) {
+    await site.column(`INSERT INTO d.t VALUES (${10 + at})`);
+    const rows = await site.column('SELECT id FROM d.t');
+    await site.column('DROP TABLE d.t');
+    await site.column(`RESTORE TABLE d.t FROM '${store.directory}'`);
+    assert.deepEqual(await site.column('SELECT id FROM d.t'), rows);
+  }
+});
+
 test('a single server shows its killed backup as failed as soon as it has restarted', async (context) => {
   const [site, store] = await openSites(context);
   await site.server().ready();

@@ -11,7 +11,11 @@ import {
   type StoredJob,
   writeJobs,
 } from '../../backup/job-records.ts';
+import { logBackupProblems } from '../../backup/log-health.ts';
+import { acquireShipperLease, writeLogBackupTask } from '../../backup/log-record.ts';
 import { withoutSecrets } from '../../backup/secrets.ts';
+import { MINUTE_MS, physicalMsOf } from '../../base/index.ts';
+import { localJobLeases } from '../../sql/coordination/membership/job-lease.ts';
 import { scanAll } from '../../sql/metadata/range-scans.ts';
 import { openMemoryStore } from '../sql/support/memory-store.ts';
 
@@ -54,6 +58,26 @@ test('the history keeps the newest jobs in a fixed number of keys', async (conte
   assert.deepEqual([jobs.length, jobs.at(-1)?.sequence], [MAX_ENDED_JOBS, 21]);
   const keys = await scanAll(storage.snapshot(await storage.currentTs()), jobRecordsRange);
   assert.equal(keys.length, MAX_ENDED_JOBS + 1);
+});
+
+test('a server that takes over the binlog backup does not report the time since its start as lag', async (context) => {
+  const { storage } = await open(context);
+  const nowMs = physicalMsOf(await storage.currentTs());
+  const task = { target: '/b', targetId: 'b', sinceMs: nowMs - 14 * MINUTE_MS };
+  await writeLogBackupTask(storage, task, { replaces: undefined, access: undefined, keptFrom: undefined });
+  const position = { file: '', position: 0, lagSeconds: 0, behindBytes: 0 };
+  const statusAt = (reachedMs: number) =>
+    ({ ...position, target: '/b', state: 'shipping', message: '', reachedMs }) as const;
+  await acquireShipperLease(storage, localJobLeases('a'), statusAt(task.sinceMs));
+  assert.match(JSON.stringify(await logBackupProblems(storage)), /14 minutes behind/);
+  for (const [owner, status] of [
+    ['a', statusAt(nowMs)],
+    ['b', undefined],
+    ['b', statusAt(task.sinceMs)],
+  ] as const) {
+    await acquireShipperLease(storage, localJobLeases(owner), status);
+    assert.deepEqual(await logBackupProblems(storage), []);
+  }
 });
 
 test('credentials are removed from mistyped URLs too', () => {

@@ -30,7 +30,8 @@ import { asRpcError } from './rpc-errors.ts';
 export interface FlightContext {
   readonly arrow: Arrow;
   readonly logins: Logins;
-  readonly version: string;
+  /** A restore may change it. */
+  version(): string;
 }
 
 const NO_BYTES = new Uint8Array();
@@ -131,7 +132,7 @@ export class FlightService {
     if (command.name !== 'TicketStatementQuery') {
       const isKnown = metadataSchema(arrow, command) !== undefined;
       if (!isKnown) throw new RpcError('invalid-argument', 'the ticket is not known');
-      await sendAll(stream, metadataMessages(arrow, login, command, version));
+      await sendAll(stream, metadataMessages(arrow, login, command, version()));
       return;
     }
     const { statementHandle } = flightSql.TicketStatementQuery.decode(command.value);

@@ -19,7 +19,7 @@ export interface FlightOptions {
   /** Registers a listener for a renewed certificate. */
   readonly onRenewal?: (listener: (certificate: RpcCertificate) => void) => void;
   /** The server version reported to clients. */
-  readonly version: string;
+  version(): string;
 }
 
 /** Starts the server and returns its address, with the actual port. The caller closes `opened`. */
