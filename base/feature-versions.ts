@@ -132,6 +132,8 @@ export const FEATURES = {
   'backup-jobs': 31,
   /** Commits and repeated lock requests name the locks that their transaction holds, and fail if one was lost. */
   'held-lock-checks': 31,
+  /** Only confirmed copies of the binlog have a vote when binlog nodes differ. */
+  'confirmed-binlogs': 31,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

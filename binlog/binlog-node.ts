@@ -4,15 +4,12 @@
  */
 
 import {
-  assert,
-  eventFormatAt,
   messageOf,
   NEWEST_FEATURE_VERSION,
   NO_TS,
   PeriodicTask,
   pause,
   reportIfBug,
-  type Timers,
   type Ts,
   withResource,
   withTimeout,
@@ -24,21 +21,16 @@ import {
   type BinlogSettings,
   type BinlogStart,
   binlogSettingsKey,
-  binlogStartKey,
   type DumpClient,
   type DumpRequest,
-  databasesAt,
   decodeBinlogSettings,
-  decodeBinlogStart,
-  encodeBinlogRecord,
-  inTransaction,
   type LogFile,
   type LogPosition,
   type LogStatus,
   type SecondaryBinlog,
   type ShowBinlogEventsRow,
 } from '../sql/index.ts';
-import { ChangesCollectedError, type FeedStall, type Storage } from '../tikv-lite/index.ts';
+import { ChangesCollectedError, type FeedStall } from '../tikv-lite/index.ts';
 import { rotateOldFiles } from './age-rotation.ts';
 import { adoptNewestFormat } from './event-format.ts';
 import type { LogFiles } from './files/log-files.ts';
@@ -49,6 +41,7 @@ import { MAX_LAG_MS } from './serve/lag-watch.ts';
 import { EMPTY_STATUS, type ServedLog } from './serve/served-log.ts';
 import { CATCH_UP_TIMEOUT_MS, servePipeline } from './serve-pipeline.ts';
 import { mayBeSecondaryLog, SecondaryBinlogs } from './side-logs.ts';
+import { beginLog, readBinlogStart } from './start-record.ts';
 import { copyLogFromPeer, type PeerBinlogNodes } from './take-over.ts';
 
 export interface BinlogOptions extends PipelineOptions {
@@ -85,8 +78,6 @@ const RETRY_MS = 2000;
 const REOPEN_POLL_MS = 10;
 /** The maximum time that server startup waits for the binlog to open. */
 const OPEN_TIMEOUT_MS = 2000;
-/** The memory limit of a transaction on the binlog's own records. */
-const RECORD_BYTES = 1 << 20;
 
 export class BinlogNode implements BinaryLog {
   readonly #options: BinlogOptions;
@@ -242,11 +233,7 @@ export class BinlogNode implements BinaryLog {
         this.#historyLostError = error;
       }
     }
-    if (!(await this.#copyLogFromPeer(this.#historyLostError))) {
-      if ((await readBinlogStart(this.#options.storage)).start.hasEnded !== true)
-        throw this.#stopOnLostHistory(this.#historyLostError);
-      await this.#startSuccessorLog(this.#historyLostError);
-    }
+    if (!(await this.#copyLogFromPeer(this.#historyLostError))) throw this.#stopOnLostHistory(this.#historyLostError);
     this.#historyLostError = undefined;
     this.#hasLostHistory = false;
     return this.#openOnce();
@@ -282,7 +269,7 @@ export class BinlogNode implements BinaryLog {
     const record = await readBinlogStart(storage);
     // A new binlog was started in the meantime.
     if (record.start.after !== start.after) return true;
-    if (others === undefined || record.start.hasEnded === true) return false;
+    if (others === undefined) return false;
     this.#isCopyingFromPeer = true;
     try {
       await copyLogFromPeer({ ...this.#options, ...this.#options.env, ...record, isIncomplete }, others.log);
@@ -336,13 +323,6 @@ export class BinlogNode implements BinaryLog {
     if (running?.pipeline.feedStall === undefined) return;
     const { start } = await readBinlogStart(this.#options.storage);
     if (start.after !== running.start.after) await running.pipeline.close();
-  }
-
-  /** Starts a new binlog after the old one was switched off for a while. Consumers need a new snapshot. */
-  async #startSuccessorLog({ message, last, start }: HistoryLostError): Promise<void> {
-    this.#options.logger.warn(`${message}; starting a new binlog, so consumers need a new snapshot`);
-    // One extra purged GTID represents the transactions that were committed in between.
-    await beginLog(this.#options, { purged: Number(last.gtid) + 1, firstFile: last.file + 1 }, start);
   }
 
   #pauseBeforeRetry(): Promise<void> {
@@ -440,54 +420,6 @@ export class BinlogNode implements BinaryLog {
     const limitMs = request.onLag === 'fail' ? MAX_LAG_MS : CATCH_UP_TIMEOUT_MS;
     return ((await this.#sideLog(request.file)) ?? (await this.#servedLog(limitMs))).dump(request, client);
   }
-}
-
-export async function readBinlogStart(
-  storage: Storage,
-): Promise<{ readonly start: BinlogStart; readonly startTs: Ts }> {
-  const record = await storage.getLatest(binlogStartKey);
-  assert(record !== undefined, 'the binlog start record must exist');
-  const start = decodeBinlogStart(record);
-  return { start, startTs: BigInt(start.after) as Ts };
-}
-
-/** Stores the record that starts a binlog, if there is none yet. With `successor`, it replaces the record `before`. */
-async function beginLog(
-  options: BinlogOptions,
-  successor?: Pick<BinlogStart, 'purged' | 'firstFile'>,
-  before?: BinlogStart,
-): Promise<void> {
-  const { storage, serverUuid: uuid, settings: defaults, env, others } = options;
-  const eventFormat = eventFormatAt(options.featureVersion ?? NEWEST_FEATURE_VERSION);
-  // Another node may start the binlog concurrently.
-  await inTransaction(storage, async (transaction) => {
-    const record = await transaction.get(binlogStartKey);
-    if (record !== undefined && decodeBinlogStart(record).after !== before?.after) return;
-    const ts = transaction.startTs;
-    const place = successor ?? { purged: await initialPurgedCount(storage, env.timers, ts), firstFile: 1 };
-    const set = await transaction.get(binlogSettingsKey);
-    const settings =
-      set === undefined ? { ...defaults, ...(others === undefined && { eventFormat }) } : decodeBinlogSettings(set);
-    transaction.put(binlogStartKey, encodeBinlogRecord({ uuid, after: String(ts), ...place, settings }));
-    if (set === undefined) transaction.put(binlogSettingsKey, encodeBinlogRecord(settings));
-  });
-}
-
-/** Marks the binlog as switched off. A later binlog continues its file and GTID numbering. */
-export async function endLog(storage: Storage): Promise<void> {
-  const record = await storage.getLatest(binlogStartKey);
-  if (record === undefined) return;
-  const start = decodeBinlogStart(record);
-  if (start.hasEnded === true) return;
-  const transaction = storage.begin(await storage.currentTs(), { mode: 'optimistic', maxMemoryBytes: RECORD_BYTES });
-  transaction.put(binlogStartKey, encodeBinlogRecord({ ...start, hasEnded: true }));
-  await transaction.commit();
-}
-
-/** Returns the initial number of purged GTIDs: one represents all data that existed before the binlog. */
-async function initialPurgedCount(storage: Storage, timers: Timers, ts: Ts): Promise<number> {
-  const databases = await databasesAt(storage, timers, ts);
-  return databases?.size === 0 ? 0 : 1;
 }
 
 /** Returns the timestamp after which GC must keep versions for the binlog. Until its node is open, GC must keep all. */

@@ -1,6 +1,6 @@
 /** The public API of the binlog. */
 
-export { BinlogNode, endLog, gcLimitOf } from './binlog-node.ts';
+export { BinlogNode, gcLimitOf } from './binlog-node.ts';
 export { adoptNewestFormat } from './event-format.ts';
 export { EMPTY_PREFIX, extendPrefix } from './files/file-checksums.ts';
 export { LogFiles, type LogFilesOptions } from './files/log-files.ts';
@@ -28,12 +28,13 @@ export { type MappedTable, readTableMap } from './format/table-reader.ts';
 export { LogCopy } from './log-copy.ts';
 export type { CommittedTransaction, KeyChange, TransactionItem } from './merge/committed-transaction.ts';
 export { TransactionMerge } from './merge/transaction-merge.ts';
-export { hasLog, openBinlogNode } from './open-node.ts';
+export { finishLog, hasLog, openBinlogNode } from './open-node.ts';
 export { HistoryForkedError } from './pipeline.ts';
 export { SessionDecoder } from './replay/session-decoder.ts';
 export { SourceDecoder } from './replay/stream-decoder.ts';
 export { xaPrepareInfo } from './serve/event-lines.ts';
 export { ServedLog } from './serve/served-log.ts';
+export { endLog } from './start-record.ts';
 export type { PeerBinlogNodes } from './take-over.ts';
 export { readSnapshotRows } from './translate/filled-table.ts';
 export {

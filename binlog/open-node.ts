@@ -1,14 +1,27 @@
 /** Opens a binlog node in a process's data directory, with the default settings. */
 
 import { join } from 'node:path';
-import { type Env, MEGABYTE, memoryShares, type ResourceStack, TemporaryFiles, version } from '../base/index.ts';
+import {
+  type Env,
+  MEGABYTE,
+  memoryShares,
+  ResourceStack,
+  reportIfBug,
+  TemporaryFiles,
+  version,
+  withResource,
+  withTimeout,
+} from '../base/index.ts';
 import { type BinlogSettings, binlogStartKey, decodeBinlogStart, serverUuid, serverVersion } from '../sql/index.ts';
 import type { Storage } from '../tikv-lite/index.ts';
 import { BinlogNode, type BinlogOptions } from './binlog-node.ts';
+import { endLog } from './start-record.ts';
 
 /** The free disk space that the binlog leaves for data. */
 const RESERVED_DISK_BYTES = 64 * MEGABYTE;
 const MAX_MEMORY_BYTES = 64 * MEGABYTE;
+/** How long a server that starts without a binlog waits for the end of its former one. */
+const FINISH_TIMEOUT_MS = 5000;
 
 /** MySQL's defaults, except for full row metadata, which most consumers need. The server id is set separately. */
 const SETTINGS: Omit<BinlogSettings, 'serverId'> = {
@@ -55,6 +68,16 @@ export async function openBinlogNode(place: BinlogNodeHost, opened: ResourceStac
       settings: { ...SETTINGS, serverId: serverIdOf(uuid) },
     }),
   );
+}
+
+/** Switches the binlog off, if there is one. It first writes the last commits, to learn which GTIDs they have. */
+export async function finishLog(place: BinlogNodeHost): Promise<void> {
+  if (!(await hasLog(place.storage))) return;
+  const end = await withResource(new ResourceStack(), async (opened) => {
+    const node = await openBinlogNode(place, opened);
+    return withTimeout(place.env.timers, FINISH_TIMEOUT_MS, node.status().catch(reportIfBug));
+  }).catch(reportIfBug);
+  await endLog(place.storage, end);
 }
 
 /**

@@ -17,6 +17,7 @@ import {
 import {
   type BinlogSettings,
   type BinlogStart,
+  binlogBeginTs,
   binlogSettingsKey,
   binlogStartKey,
   databasesAt,
@@ -52,20 +53,14 @@ export interface PipelineOptions
   readonly form?: SecondaryLogFormat | undefined;
 }
 
-/**
- * The changes needed to continue the binlog are unavailable: GC has removed them, or they were made while the binlog
- * was off.
- */
+/** GC has removed changes that are needed to continue the binlog, or may have. */
 export class HistoryLostError extends Error {
   override readonly name = 'HistoryLostError';
   readonly start: BinlogStart;
-  /** The last file and the last GTID number that were written. */
-  readonly last: { readonly file: number; readonly gtid: bigint };
 
-  constructor(files: LogFiles, start: BinlogStart, reason: string) {
-    super(`the binlog cannot continue after timestamp ${files.resumeAfter}: ${reason}`);
+  constructor(after: Ts, start: BinlogStart, reason: string) {
+    super(`the binlog cannot continue after timestamp ${after}: ${reason}`);
     this.start = start;
-    this.last = { file: files.files.at(-1)?.number ?? 0, gtid: files.executedGtids.lastTransactionNumber(start.uuid) };
   }
 }
 
@@ -80,7 +75,7 @@ export class HistoryForkedError extends ExpectedError {
 
 /** Opens the files of a pipeline. `settings` apply only to a new binlog. */
 export async function openLogFiles(
-  options: PipelineOptions,
+  options: PipelineOptions & Pick<LogFilesOptions, 'beforeCreating'>,
   start: BinlogStart,
   settings: BinlogSettings,
 ): Promise<LogFiles> {
@@ -126,7 +121,12 @@ export class Pipeline {
     this.ended = new Promise((resolve, reject) => {
       end = (error) => {
         if (error === undefined || error instanceof HistoryForkedError) resolve();
-        else reject(error instanceof ChangesCollectedError ? new HistoryLostError(files, start, error.message) : error);
+        else
+          reject(
+            error instanceof ChangesCollectedError
+              ? new HistoryLostError(files.resumeAfter, start, error.message)
+              : error,
+          );
       };
     });
     this.#end = end;
@@ -150,12 +150,17 @@ export class Pipeline {
   /** Opens the pipeline. `settings` apply only to a new binlog. Throws HistoryLostError. */
   static async open(options: PipelineOptions, start: BinlogStart, settings: BinlogSettings): Promise<Pipeline> {
     const { env, storage } = options;
-    const files = await openLogFiles(options, start, settings);
+    const requireHistory = async (after: Ts, isHeld: boolean): Promise<void> => {
+      if ((await storage.garbage?.keepsChangesAfter(after, { isHeld })) === false)
+        throw new HistoryLostError(after, start, 'garbage collection may have removed later changes');
+    };
+    const beforeCreating = (): Promise<void> => requireHistory(binlogBeginTs(start), false);
+    const files = await openLogFiles({ ...options, beforeCreating }, start, settings);
     try {
-      if (start.hasEnded === true) throw new HistoryLostError(files, start, 'it was switched off');
+      await requireHistory(files.resumeAfter, true);
       const databases = await databasesAt(storage, env.timers, files.resumeAfter);
       if (databases === undefined)
-        throw new HistoryLostError(files, start, 'the schema at that time was garbage collected');
+        throw new HistoryLostError(files.resumeAfter, start, 'the schema at that time was garbage collected');
       const translator = new Translator({
         ...options,
         databases: databases.values(),
@@ -207,7 +212,7 @@ async function readSettingsAt(storage: Storage, ts: Ts): Promise<BinlogSettings 
 async function hasHistorySince(storage: Storage, ts: Ts): Promise<boolean> {
   try {
     await storage.snapshot(ts).get(binlogStartKey);
-    return true;
+    return (await storage.garbage?.keepsChangesAfter(ts)) !== false;
   } catch (error) {
     if (error instanceof TransactionError && error.kind === 'snapshot-too-old') return false;
     throw error;

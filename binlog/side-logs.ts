@@ -8,6 +8,7 @@
 import { pause, type Ts, withTimeout } from '../base/index.ts';
 import { sqlErrors } from '../engine/index.ts';
 import { type BinlogSettings, binlogBeginTs, MARIADB_LOG, type SecondaryBinlog } from '../sql/index.ts';
+import { IncompleteLog } from './files/recover-log.ts';
 import { HistoryLostError, Pipeline, type PipelineOptions } from './pipeline.ts';
 import type { ServedLog } from './serve/served-log.ts';
 import { CATCH_UP_TIMEOUT_MS, servePipeline } from './serve-pipeline.ts';
@@ -24,13 +25,16 @@ class SecondaryLogWriter {
   #pipeline: Pipeline | undefined;
   #servedLog: ServedLog | undefined;
   hasLostHistory = false;
+  /** The files have lost events, so a copy from another node must replace them. */
+  #isIncomplete = false;
   #isClosed = false;
   #wakeCallbacks: (() => void)[] = [];
 
-  constructor(options: SecondaryLogOptions, side: SecondaryBinlog) {
+  /** `vacated` resolves when no earlier log of this name uses the directory any more. */
+  constructor(options: SecondaryLogOptions, side: SecondaryBinlog, vacated: Promise<void>) {
     this.side = side;
     this.#options = options;
-    this.#runLoop = this.#run();
+    this.#runLoop = vacated.then(() => this.#run());
   }
 
   get pipeline(): Pipeline | undefined {
@@ -63,7 +67,7 @@ class SecondaryLogWriter {
       try {
         if (this.hasLostHistory && others !== undefined) await this.#copyLogFromPeer(others);
         const pipeline = await this.#open();
-        this.hasLostHistory = false;
+        this.hasLostHistory = this.#isIncomplete = false;
         isLogged = false;
         try {
           if (!this.#isClosed) await pipeline.ended;
@@ -73,7 +77,8 @@ class SecondaryLogWriter {
         }
       } catch (error) {
         if (this.#isClosed) return;
-        if (error instanceof HistoryLostError && !this.hasLostHistory) {
+        this.#isIncomplete ||= error instanceof IncompleteLog;
+        if ((error instanceof HistoryLostError || this.#isIncomplete) && !this.hasLostHistory) {
           this.hasLostHistory = true;
           if (others !== undefined) continue;
         }
@@ -93,7 +98,7 @@ class SecondaryLogWriter {
   #copyLogFromPeer({ log }: PeerBinlogNodes): Promise<void> {
     const { name, start } = this.side;
     const own = { name, start, startTs: BigInt(start.after) as Ts, settings: start.settings as BinlogSettings };
-    return copyLogFromPeer({ ...this.#options, ...this.#options.env, ...own }, log);
+    return copyLogFromPeer({ ...this.#options, ...this.#options.env, ...own, isIncomplete: this.#isIncomplete }, log);
   }
 
   async #open(): Promise<Pipeline> {
@@ -149,7 +154,8 @@ export class SecondaryBinlogs {
     for (const side of sides) {
       if (this.#writersByName.has(side.name)) continue;
       const directory = this.#directoryOf(side.name);
-      this.#writersByName.set(side.name, new SecondaryLogWriter({ ...this.#options, directory }, side));
+      const writer = new SecondaryLogWriter({ ...this.#options, directory }, side, this.#pendingReconfiguration);
+      this.#writersByName.set(side.name, writer);
     }
   }
 

@@ -4,7 +4,7 @@
  * timestamp, and generates the events after that itself.
  */
 
-import { composeTs, DiskError, type Ts, withResource } from '../base/index.ts';
+import { composeTs, DiskError, pause, type Ts, withResource } from '../base/index.ts';
 import { sqlErrors } from '../engine/index.ts';
 import {
   type BinaryLog,
@@ -21,6 +21,8 @@ import { stateAtPosition } from './files/lost-checkpoint.ts';
 import { ignoreDamage } from './format/event-reader.ts';
 import { EVENT, isGtidEvent, MAGIC } from './format/event-types.ts';
 import { LogCopy } from './log-copy.ts';
+
+const POLL_MS = 50;
 
 /** The other binlog nodes of the cluster. */
 export interface PeerBinlogNodes {
@@ -42,12 +44,14 @@ export interface LocalBinlog extends Omit<LogFilesOptions, 'clusterClock'> {
  */
 export async function copyLogFromPeer(own: LocalBinlog, others: PeerBinlogNodes['log']): Promise<void> {
   const { disk, directory, storage, start, startTs, settings } = own;
-  // Copy up to a second boundary, because later transactions then need no dependency state from these files.
-  const second = secondsOf(await storage.currentTs());
-  const ts = (composeTs(second * 1000, 0) - 1n) as Ts;
   const files = await others.files(own.name);
   if (files.some(({ name }) => logNumber(name, own.name) === undefined))
     throw sqlErrors.binlogLoggingImpossible(`the other binlog node does not offer ${own.name}`);
+  // Copy up to a second boundary, because later transactions then need no dependency state from these files. The
+  // previous boundary may precede the start of the log.
+  const second = secondsOf(await storage.currentTs()) + 1;
+  while (secondsOf(await storage.currentTs()) < second) await pause(own.timers, POLL_MS);
+  const ts = (composeTs(second * 1000, 0) - 1n) as Ts;
   const from = await firstMissingPosition(own, files);
   const copy = copyInto(own, second);
   await others.dump({ ...from, gtids: undefined, waits: false, checksum: 'CRC32', heartbeatMs: 0 }, copy);

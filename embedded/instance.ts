@@ -101,7 +101,7 @@ interface StorageBackend {
   readonly featureVersion?: number;
   readonly host: RegionHost;
   readonly oracle: TimestampOracle;
-  readonly recordSafePoint?: GcOptions['recordSafePoint'];
+  readonly localPd?: GcOptions['localPd'];
   readonly cluster: ClusterView;
   readonly feed: ChangeFeed;
   copy(): ValueOrPromise<MemoryEngine>;
@@ -171,11 +171,10 @@ async function openDiskBackend(
   );
   const { node, pd, feed, featureVersion } = lone;
   measureStoreMemory(memory, node.store);
-  const recordSafePoint = (safePoint: Ts): Promise<Ts> => pd.advanceTxnSafePoint(safePoint);
   return {
     host: node.host,
     oracle: pd,
-    recordSafePoint,
+    localPd: pd,
     cluster: { ...clusterViewOf(pd), compact: localCompaction(node.store) },
     feed,
     featureVersion,
@@ -205,7 +204,7 @@ async function open(options: InstanceOptions, opened: ResourceStack): Promise<In
   const env = embeddedEnv({ disk: withInjectedDelay(realEnv.disk, faults), host: memory.host, now, random });
   // The first condition lets the browser build leave out Raft, LevelDB and the binlog.
   const isStored = runtime !== 'browser' && typeof place === 'string';
-  const { host, oracle, recordSafePoint, cluster, feed, featureVersion, copy } = isStored
+  const { host, oracle, localPd, cluster, feed, featureVersion, copy } = isStored
     ? await openDiskBackend(env.storage, place, options, memory, opened)
     : await storeInMemory(env.storage, place as MemoryEngine, options, opened);
   const { clock, timers } = env.storage;
@@ -214,7 +213,7 @@ async function open(options: InstanceOptions, opened: ResourceStack): Promise<In
   let mayHaveLog = isStored;
   const neededAfter = (): Ts | undefined => (mayHaveLog ? gcLimitOf(binlog) : undefined);
   const storage = opened.add(
-    await openStorage({ host, oracle, clock, timers, gc: { ...GARBAGE_COLLECTION, neededAfter, recordSafePoint } }),
+    await openStorage({ host, oracle, clock, timers, gc: { ...GARBAGE_COLLECTION, neededAfter, localPd } }),
   );
   // Continue the binlog of a server that uses this directory, so that its consumers miss nothing.
   if (isStored && (await hasLog(storage))) {

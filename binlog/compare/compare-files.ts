@@ -68,7 +68,9 @@ export async function compareFiles(
     const [first] = [...differsBefore].sort(([left], [right]) => left - right);
     const isKnown = first?.[0] === earlier?.firstDifference?.file;
     const firstDifference = isKnown ? earlier?.firstDifference : first && (await findDifference(files, ask, ...first));
-    return { address, opening, equalUpTo, differsBefore, firstDifference, isOutvoted: response.isOutvoted };
+    const { isOutvoted, isConfirmed, end } = response;
+    const firstEnd = earlier?.firstEnd ?? (end && { file: end.file, position: Number(end.end) });
+    return { address, opening, equalUpTo, differsBefore, firstDifference, isOutvoted, isConfirmed, firstEnd };
   }
 }
 

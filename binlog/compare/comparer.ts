@@ -11,6 +11,7 @@ import {
   PeriodicTask,
   randomHex,
   reportIfBug,
+  withTimeout,
 } from '../../base/index.ts';
 import { type binlogpb, RpcError } from '../../base/rpc/index.ts';
 import { type SqlError, sqlErrors } from '../../engine/index.ts';
@@ -23,7 +24,7 @@ import { mayBeSecondaryLog } from '../side-logs.ts';
 import { type ComparedPeer, checksumsOf, compareFiles, MAX_FILES_PER_REQUEST } from './compare-files.ts';
 import { type RebuildSource, rebuildLog } from './rebuild.ts';
 import { StoredVerdicts } from './stored-verdicts.ts';
-import { judge, type Verdict } from './verdict.ts';
+import { judge, mayConfirm, type Verdict } from './verdict.ts';
 
 /** The other binlog nodes of the cluster. */
 export interface ComparedNodes {
@@ -48,6 +49,8 @@ interface LogState {
   peers: readonly ComparedPeer[];
   /** The file on which the last round found a tie that has not taken effect. */
   tiedFile?: number | undefined;
+  /** The round for which the clients of an unconfirmed copy wait. */
+  firstRound?: Promise<void>;
 }
 
 interface RunningRebuild {
@@ -58,8 +61,14 @@ interface RunningRebuild {
 }
 
 const INTERVAL_MS = 10_000;
-/** The interval while a log is withheld or a tie awaits its confirmation. */
+/** The interval while a log is unconfirmed or withheld, or a tie has not taken effect. */
 const UNSETTLED_INTERVAL_MS = 2000;
+/** How long the first round of an unconfirmed copy waits for the log to open, and then to catch up. */
+const FIRST_ROUND_DELAY_MS = 2000;
+
+function logOf(nameOrFile: string): string {
+  return mayBeSecondaryLog(nameOrFile) ? nameOrFile.replace(/\.\d+$/, '') : MAIN_LOG;
+}
 
 export class LogComparer {
   readonly #options: ComparerOptions;
@@ -71,17 +80,19 @@ export class LogComparer {
   readonly #rounds: PeriodicTask;
   /** Rounds and changes of verdicts run one at a time. */
   #lastStep: Promise<unknown> = Promise.resolve();
-  #isActive = false;
+  /** The active feature version, as last read. */
+  #version = 0;
 
   private constructor(options: ComparerOptions, verdicts: StoredVerdicts) {
     const { env, logger, node } = options;
     this.#options = options;
     this.#verdicts = verdicts;
     const isUnsettled = (files: LogFiles): boolean =>
-      this.#verdictOn(files) !== undefined || this.#stateOf(files).tiedFile !== undefined;
+      !files.isConfirmed || this.#verdictOn(files) !== undefined || this.#stateOf(files).tiedFile !== undefined;
     this.#rounds = new PeriodicTask({
       timers: env.timers,
-      intervalMs: () => (node.openLogs.some(isUnsettled) ? UNSETTLED_INTERVAL_MS : INTERVAL_MS),
+      intervalMs: () =>
+        node.openLogs.length === 0 || node.openLogs.some(isUnsettled) ? UNSETTLED_INTERVAL_MS : INTERVAL_MS,
       round: () => this.#inOrder(() => this.#compareLogs()),
       failed: (err) => logger.warn({ err }, 'failed to compare the binlog with that of the other nodes; will retry'),
     });
@@ -111,7 +122,7 @@ export class LogComparer {
 
   /** Returns the error for clients of the log with this name or file, or undefined if it may be served. */
   refusalOf(nameOrFile: string): SqlError | undefined {
-    const name = mayBeSecondaryLog(nameOrFile) ? nameOrFile.replace(/\.\d+$/, '') : MAIN_LOG;
+    const name = logOf(nameOrFile);
     if (!this.#rebuilds.has(name)) {
       if (this.#verdicts.get(name) === undefined) return undefined;
       const files = this.#filesOf(name);
@@ -121,11 +132,28 @@ export class LogComparer {
     return sqlErrors.binlogLoggingImpossible(`${subject} ${BINLOG_DIFFERS}; run shoal ctl binlog check`);
   }
 
+  /** Resolves when the log's copy is confirmed, or has been compared with those of the nodes that respond. */
+  async untilCompared(nameOrFile: string): Promise<void> {
+    const { env, node } = this.#options;
+    const name = logOf(nameOrFile);
+    const catchUp = (): Promise<unknown> =>
+      withTimeout(env.timers, FIRST_ROUND_DELAY_MS, node.status(undefined, name).catch(reportIfBug));
+    if (this.#filesOf(name) === undefined) await catchUp();
+    const files = this.#filesOf(name);
+    if (files === undefined || files.isConfirmed) return;
+    const state = this.#stateOf(files);
+    state.firstRound ??= catchUp()
+      .then(() => this.#inOrder(() => this.#compareLogs()))
+      .catch(reportIfBug);
+    await state.firstRound;
+  }
+
   /** Responds to the comparison of another node. */
   async checksums({ log, ends }: binlogpb.ChecksumsRequest): Promise<binlogpb.ChecksumsResponse> {
     if (ends.length > MAX_FILES_PER_REQUEST) throw new RpcError('invalid-argument', 'the request names too many files');
     const files = this.#filesOf(log);
     const isReady = files !== undefined && !files.checksums.isScanning;
+    const last = files?.files.at(-1);
     return {
       checksums: isReady ? await checksumsOf(files, ends) : [],
       opening: isReady ? this.#stateOf(files).opening : '',
@@ -133,7 +161,8 @@ export class LogComparer {
       firstFile: files?.files[0]?.number ?? 0,
       isOutvoted: files !== undefined && this.#verdictOn(files)?.kind === 'outvoted',
       isRebuilding: this.#rebuilds.has(log),
-      isConfirmed: false,
+      isConfirmed: files?.isConfirmed === true,
+      end: last && { file: last.number, end: BigInt(last.end) },
     };
   }
 
@@ -151,7 +180,10 @@ export class LogComparer {
   /** Lets the node serve its copy, because the operator has chosen it. The nodes that differ must be rebuilding. */
   async accept(log: string): Promise<void> {
     await this.#requireActive();
-    await this.#inOrder(() => this.#forgetComparisons(log));
+    await this.#inOrder(async () => {
+      await this.#filesOf(log)?.confirm();
+      await this.#forgetComparisons(log);
+    });
   }
 
   /** Starts to replace a log by the copy of the node at `source`. */
@@ -195,8 +227,9 @@ export class LogComparer {
 
   /** A vote among the upgraded nodes alone could stop the wrong one, and a rollback would ignore its verdict. */
   async #hasBecomeActive(): Promise<boolean> {
-    this.#isActive ||= hasFeature((await readActiveVersion(this.#options.storage)).version, 'binlog-checksums');
-    return this.#isActive;
+    if (!hasFeature(this.#version, 'confirmed-binlogs'))
+      this.#version = (await readActiveVersion(this.#options.storage)).version;
+    return hasFeature(this.#version, 'binlog-checksums');
   }
 
   async #requireActive(): Promise<void> {
@@ -220,14 +253,22 @@ export class LogComparer {
     const peers = results.filter((peer) => peer !== undefined);
     const hasFile = (file: number): boolean => files.endOf(file) !== undefined;
     const earlier = this.#verdictOn(files);
-    const verdict = judge({ peers, expected, hasFile, isDamaged: (file) => files.checksums.isDamaged(file) }, earlier);
+    // All nodes must count alike, and those of earlier releases give every copy a vote.
+    const allVote = !hasFeature(this.#version, 'confirmed-binlogs');
+    const voters = allVote ? peers.map((peer) => ({ ...peer, isConfirmed: true })) : peers;
+    const isConfirmed = allVote || files.isConfirmed;
+    const isDamaged = (file: number): boolean => files.checksums.isDamaged(file);
+    const verdict = judge({ peers: voters, expected, isConfirmed, hasFile, isDamaged }, earlier);
     // A further node may be about to reach the position and break the tie, so it gets one more round.
-    const mayBeBroken = verdict?.kind === 'tied' && earlier === undefined && expected.length > verdict.opponents.length;
+    const mayBeBroken =
+      isConfirmed && verdict?.kind === 'tied' && earlier === undefined && expected.length > verdict.opponents.length;
     state.peers = peers;
     state.tiedFile = mayBeBroken && state.tiedFile !== verdict.file ? verdict.file : undefined;
     if (state.tiedFile !== undefined) return;
     this.#verdicts.set(files.name, verdict && { ...verdict, startTs: String(files.startTs) });
     if (verdict?.kind !== earlier?.kind) this.#logVerdict(files, verdict);
+    if (!files.isConfirmed && verdict === undefined && mayConfirm({ peers, expected }))
+      await files.confirm().catch(reportIfBug);
   }
 
   /** A node that does not respond keeps the vote that it has cast. */

@@ -2,10 +2,8 @@
 
 import { type Env, ExpectedError, type Logger, pause, reportIfBug, withResource } from '../../base/index.ts';
 import { SqlError } from '../../engine/index.ts';
-import { binlogBeginTs } from '../../sql/index.ts';
 import type { Storage } from '../../tikv-lite/index.ts';
 import type { BinlogNode } from '../binlog-node.ts';
-import { secondsOf } from '../files/checkpoint.ts';
 import type { LogFiles } from '../files/log-files.ts';
 import { MAIN_LOG } from '../files/log-names.ts';
 import { isCopyComplete, rebuildDirectoryOf } from '../files/rebuilt-files.ts';
@@ -52,14 +50,13 @@ export async function rebuildLog(options: RebuildOptions): Promise<void> {
 }
 
 async function copyInto(directory: string, options: RebuildOptions): Promise<void> {
-  const { env, storage, node, files, source } = options;
+  const { env, node, files, source } = options;
   const { name: log, start, startTs, settings } = files;
   const name = log === MAIN_LOG ? undefined : log;
   // A source that the others have outvoted serves only once the rebuilds of all of them have started.
   await waitUntil(options, 'the source does not serve its files', () =>
     source.files(name).then(
-      // A copy ends before the current second, and must include the start of the log.
-      async () => secondsOf(await storage.currentTs()) > secondsOf(binlogBeginTs(start)),
+      () => true,
       (error: unknown) => (error instanceof SqlError ? false : Promise.reject(error)),
     ),
   );

@@ -38,6 +38,7 @@ import { assignEventPositions } from '../format/place-events.ts';
 import type { LogEntry } from '../translate/log-entry.ts';
 import { type Checkpoint, secondsOf } from './checkpoint.ts';
 import { Checkpointer } from './checkpointer.ts';
+import { readConfirmation, writeConfirmation } from './confirmation.ts';
 import { Dependencies } from './dependencies.ts';
 import { FileChecksums } from './file-checksums.ts';
 import { cutFilesAtFork } from './fork-files.ts';
@@ -58,6 +59,8 @@ export interface LogFilesOptions extends RecoverOptions, LogTailOptions, SlotRet
   readonly name?: string | undefined;
   /** The source UUID of the GTIDs that all streams share; see `sync-points.ts`. */
   readonly syncUuid?: string | undefined;
+  /** Called if the log must be generated from its beginning. If it rejects, so does `open`, and the files stay. */
+  readonly beforeCreating?: (() => Promise<void>) | undefined;
   /** Called whenever the settings change. */
   readonly used?: ((settings: BinlogSettings) => void) | undefined;
 }
@@ -67,6 +70,9 @@ export interface BinlogCoordinates {
   readonly position: number;
   readonly executed: GtidSet;
 }
+
+/** A copy that is created this soon after the start of its log is written as the commits happen. */
+const MAX_LIVE_DELAY_MS = 60_000;
 
 export class LogFiles {
   readonly checksums: FileChecksums;
@@ -96,6 +102,7 @@ export class LogFiles {
   #lastCommitTs: Ts;
   /** True while a transaction is partly written. If it failed, the binlog can only be closed. */
   #isMidTransaction = false;
+  #isConfirmed = false;
   #isClosed = false;
   #timestampWaiters: { readonly ts: Ts; readonly resolve: () => void; readonly reject: (error: Error) => void }[] = [];
 
@@ -130,12 +137,14 @@ export class LogFiles {
     await disk.makeDirectory(directory);
     const shared = await cutFilesAtFork(options);
     const kept = await recoverLog(options);
+    if (kept === undefined) await options.beforeCreating?.();
     const log = new LogFiles(
       options,
       kept?.files ?? shared,
       kept?.checkpoint ?? firstCheckpoint(options, shared.at(-1)),
     );
     if (kept === undefined) await log.#initializeNewLog(options);
+    else log.#isConfirmed = await readConfirmation(options);
     log.#checkpoints.start();
     // The newest files come first. A small current file was verified when it was opened.
     const unverified = log.#files.filter((file) => file !== log.#lastFile() || file.end > MAX_VERIFIED_BYTES);
@@ -143,7 +152,7 @@ export class LogFiles {
     return log;
   }
 
-  async #initializeNewLog({ disk, directory, start }: LogFilesOptions): Promise<void> {
+  async #initializeNewLog({ disk, directory, start, clusterClock }: LogFilesOptions): Promise<void> {
     if (this.#files.length === 0) await disk.remove(directory);
     await disk.makeDirectory(directory);
     // Fail on a full disk instead of waiting. The binlog does not exist yet, and the caller retries.
@@ -152,11 +161,23 @@ export class LogFiles {
     else this.#beginNextFile({ number: start.firstFile });
     try {
       await this.#checkpoints.save();
+      if (clusterClock.nowMs() - physicalMsOf(binlogBeginTs(start)) < MAX_LIVE_DELAY_MS) await this.confirm();
     } catch (error) {
       await this.#tail.close();
       throw error;
     }
     this.#tail.failsWhenDiskFull = false;
+  }
+
+  /** See `confirmation.ts`. */
+  get isConfirmed(): boolean {
+    return this.#isConfirmed;
+  }
+
+  /** It takes effect until the log closes even if the disk is full and it rejects. */
+  confirm(): Promise<void> {
+    this.#isConfirmed = true;
+    return writeConfirmation(this.#options);
   }
 
   // ---- writing --------------------------------------------------------------------------------------------------------

@@ -10,6 +10,7 @@ import { composeTs, ExpectedError, type Ts } from '../../base/index.ts';
 import { binlogBeginTs } from '../../sql/index.ts';
 import { DamagedLog } from '../format/event-reader.ts';
 import { type Checkpoint, readCheckpoint } from './checkpoint.ts';
+import { removeConfirmation } from './confirmation.ts';
 import { findCorruption, findEventNear } from './corruption-scan.ts';
 import { type FileDamage, type ListedFile, listFiles, truncateToCheckpoint } from './listed-files.ts';
 import { findCheckpoint, type LogWithoutCheckpoint } from './lost-checkpoint.ts';
@@ -88,6 +89,7 @@ async function regenerateDamagedLog(
   if ((await options.reaches?.(checkpoint?.ts ?? binlogBeginTs(options.start))) === false)
     throw new IncompleteLog(error.message, options.directory);
   options.logger.error({ err: error }, 'the binlog is damaged; regenerating it from the last intact position');
+  await removeConfirmation(options);
   return checkpoint && resumeAt(options, checkpoint);
 }
 
@@ -119,6 +121,7 @@ async function checkpointBeforeCorruption(
     const found = await findCheckpoint(options, file.number);
     if (found !== undefined && (await reaches?.(found.ts)) === true) {
       logger.error({ err }, 'the binlog is damaged; regenerating it from the last intact position');
+      await removeConfirmation(options);
       resumed = found;
     } else if (isLast) logger.error({ err }, 'the binlog is damaged; the affected events cannot be served');
   }

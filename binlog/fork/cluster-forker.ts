@@ -5,14 +5,15 @@
 
 import { type Env, pause, reportIfBug, type Ts } from '../../base/index.ts';
 import { SqlError } from '../../engine/index.ts';
-import { type BinlogStart, binlogBeginTs } from '../../sql/index.ts';
+import type { BinlogStart } from '../../sql/index.ts';
 import type { ChangeFeed, FeedSubscription } from '../../tikv-lite/index.ts';
-import { type BinlogOptions, type LogForker, readBinlogStart } from '../binlog-node.ts';
-import { readCheckpoint, secondsOf } from '../files/checkpoint.ts';
+import type { BinlogOptions, LogForker } from '../binlog-node.ts';
+import { readCheckpoint } from '../files/checkpoint.ts';
 import { cutFilesAtFork } from '../files/fork-files.ts';
 import { fileNumbers } from '../files/listed-files.ts';
 import { ignoreDamage } from '../format/event-reader.ts';
 import { HistoryForkedError } from '../pipeline.ts';
+import { readBinlogStart } from '../start-record.ts';
 import { copyLogFromPeer, type PeerBinlogNodes } from '../take-over.ts';
 import { recordFork } from './record-fork.ts';
 
@@ -91,7 +92,7 @@ export class ClusterForker implements LogForker {
     const { serverUuid: uuid, hasLostRegions } = await this.#history();
     const readStart = async (): Promise<BinlogStart> => (await readBinlogStart(storage)).start;
     let start = await readStart();
-    const needsFork = (): boolean => start.uuid !== uuid && start.hasEnded !== true;
+    const needsFork = (): boolean => start.uuid !== uuid;
     if (uuid !== this.serverUuid || needsFork()) await closeSideLogs();
     this.serverUuid = uuid;
     if (needsFork() && (await readCheckpoint(env.disk, directory).catch(ignoreDamage)) === undefined) {
@@ -109,14 +110,12 @@ export class ClusterForker implements LogForker {
 
   /** The files before a fork cannot be generated from the store, but consumers may still need them. */
   async #obtainSharedFiles(options: BinlogOptions, start: BinlogStart): Promise<void> {
-    const { env, storage, directory } = options;
+    const { env, directory } = options;
     const { after, settings = options.settings } = start;
     const own = { ...options, ...env, start, startTs: BigInt(after) as Ts, settings };
     await env.disk.makeDirectory(directory);
     await cutFilesAtFork(own);
     if ((await fileNumbers(own)).length > 0) return;
-    // A copy ends before the current second, and must include the fork.
-    while (secondsOf(await storage.currentTs()) <= secondsOf(binlogBeginTs(start))) await pause(env.timers, RETRY_MS);
     await this.#askPeers(options, (peer) => copyLogFromPeer(own, peer));
   }
 

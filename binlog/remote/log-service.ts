@@ -29,6 +29,8 @@ export function addBinlogService(
   };
   const ifAvailable = async <T>(name: string, request: () => Promise<T>): Promise<T> => {
     requireAvailable(name);
+    await comparer.untilCompared(name);
+    requireAvailable(name);
     try {
       return await request();
     } catch (error) {

@@ -84,7 +84,10 @@ export async function announceBinlog(
   const skew = new ClockSkew(await openClusterClock(links.clock, storage), storage);
   opened.add(watchClock({ ...links, metrics, skew, sample: () => skew.sample() }));
   registerBinlogMetrics(metrics, skew, node, () => comparer.isWithholding);
-  const health = async (): Promise<void> => void (await node.status());
+  const health = async (): Promise<void> => {
+    await node.status();
+    await comparer.untilCompared('');
+  };
   const role = { role: 'Binlog node', metrics, status: () => ({ binlog: node.written.file }), health };
   return server.registerRole({ ...role, type: 'binlog', tables: ['binlog'] }, opened);
 }

@@ -2,7 +2,7 @@
 
 import { LocalGcHold } from '../../backup/index.ts';
 import { type Env, MemoryDisk } from '../../base/index.ts';
-import { endLog, gcLimitOf, openBinlogNode } from '../../binlog/index.ts';
+import { finishLog, gcLimitOf, openBinlogNode } from '../../binlog/index.ts';
 import { HeatHistory } from '../../dashboard/index.ts';
 import {
   clusterViewOf,
@@ -69,7 +69,7 @@ async function openStore(assembly: Assembly): Promise<OpenedRole> {
   const gc: GcOptions = {
     ...GARBAGE_COLLECTION,
     neededAfter: () => garbage.neededAfter(hasLog ? gcLimitOf(assembly.find('standaloneBinlog')) : undefined),
-    recordSafePoint: (safePoint) => pd.advanceTxnSafePoint(safePoint),
+    localPd: pd,
   };
   const storage = opened.add(await openStorage({ host: node.host, oracle: pd, clock, timers, gc }));
   const cluster = { ...clusterViewOf(pd), compact: localCompaction(store) };
@@ -97,7 +97,7 @@ async function openBinlog(assembly: Assembly): Promise<OpenedRole> {
   const { env, storage, feed, featureVersion } = assembly.need('standaloneStore');
   const place = { env, logger: process.log, directory: description.directories.binlog, storage, feed, featureVersion };
   if (process.config.binlog.mode === 'on') assembly.provide('standaloneBinlog', await openBinlogNode(place, opened));
-  else await endLog(storage);
+  else await finishLog(place);
   return {};
 }
 

@@ -95,6 +95,8 @@ export class MetricHistory {
   }
 
   async report(sinceMs: number): Promise<MetricReport> {
+    // The check comes first, because it may find what a gauge then shows.
+    const failure = await this.#readHealthFailure?.();
     const counters = await this.#counters();
     const from =
       counters.monotonicMs - this.#latest.monotonicMs < SAMPLE_INTERVAL_MS / 2 ? this.#previous : this.#latest;
@@ -107,7 +109,7 @@ export class MetricHistory {
       certificateReloadFailed: Number((await this.#read('shoal_certificate_reload_failed')) === 1),
       samples: this.#samples.filter(({ atMs }) => atMs > sinceMs),
       current,
-      failure: await this.#readHealthFailure?.(),
+      failure,
       unreachableStores: links.flatMap(([storeId, isBroken]) => (isBroken === 1 ? [Number(storeId)] : [])),
     };
   }

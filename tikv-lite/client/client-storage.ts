@@ -26,7 +26,6 @@ import { HeartBeats } from './heart-beats.ts';
 import { LockResolver } from './lock-resolver.ts';
 import { ClientPreparedTransactions } from './prepared-transactions.ts';
 import type { RegionRouter } from './region-router.ts';
-import { readRetention } from './retention.ts';
 import { RetryBudget } from './retry-budget.ts';
 import { SafePointLease } from './safe-point-lease.ts';
 import { type ShouldContinue, scanAndResolveLocksIn } from './settle-locks.ts';
@@ -79,7 +78,7 @@ export class ClientStorage implements Storage {
       waits: new InterruptibleWaits(timers),
       ...given,
     };
-    this.garbage = new GarbageCollector(this.context, () => readRetention(this, gc), gc, authority);
+    this.garbage = new GarbageCollector(this.context, this, gc, authority);
     this.prepared = new ClientPreparedTransactions(this.context);
   }
 

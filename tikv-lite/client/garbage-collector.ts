@@ -11,6 +11,7 @@
  *   new value.
  * - It resolves all locks that are older than the safe point. A prepared transaction keeps its locks, and is made to
  *   commit above the safe point. It reads nothing more, so it needs no old versions. On TiKV, the round stops instead.
+ * - It commits the safe point to the store (`recorded-safe-point.ts`).
  * - A single-process server then removes the old versions itself. In a cluster, the round advances PD's GC safe point,
  *   and the stores remove them.
  */
@@ -20,8 +21,10 @@ import {
   earlierTs,
   type KeyRange,
   MIN_KEY,
+  maxOfTs,
   NO_TS,
   PeriodicTask,
+  recoverWith,
   reportIfBug,
   type Ts,
 } from '../../base/index.ts';
@@ -33,18 +36,19 @@ import { BackOff } from './back-off.ts';
 import type { ClientContext } from './client-context.ts';
 import { CollectorElection } from './collector-election.ts';
 import { isRetryable, mayTryAgain } from './failures.ts';
+import { raiseRecordedSafePoint, readRecordedSafePoint } from './recorded-safe-point.ts';
 import { inParallel, PARALLEL_REGIONS } from './region-groups.ts';
-import type { Retention } from './retention.ts';
+import { maxPossibleSafePoint, type Retention, readRetention } from './retention.ts';
 import { scanAndResolveLocks } from './settle-locks.ts';
-import type { GarbageCollection } from './storage.ts';
+import type { GarbageCollection, Storage } from './storage.ts';
 
 /** The retention applies until a setting is stored. */
 export interface GcOptions extends Partial<Retention> {
   readonly intervalMs: number;
   /** Versions above it stay, however old they are, for a binlog or backup in this process; undefined: nothing is needed. */
   readonly neededAfter?: (() => Ts | undefined) | undefined;
-  /** In one process: stores the safe point before a round, so that the change feed can refuse history that is gone. */
-  readonly recordSafePoint?: ((safePoint: Ts) => Promise<unknown>) | undefined;
+  /** In one process: the PD that gets the safe point before a round, so that the change feed refuses what is gone. */
+  readonly localPd?: Pick<PdClient, 'advanceTxnSafePoint' | 'getGcState'> | undefined;
 }
 
 export const GARBAGE_COLLECTION: GcOptions = { intervalMs: 60_000 };
@@ -72,7 +76,7 @@ export class GarbageCollector implements GarbageCollection {
   /** Absent in one process, where the collector cleans by itself. */
   readonly #authority: SafePointAuthority | undefined;
   readonly #options: GcOptions | undefined;
-  readonly #retention: () => Promise<Retention>;
+  readonly #storage: Storage;
   readonly #listeners = new Set<(safePoint: Ts) => Promise<void>>();
   /** In a single process, all locks below this timestamp are resolved. */
   #collectedTs: Ts = NO_TS;
@@ -83,14 +87,9 @@ export class GarbageCollector implements GarbageCollection {
   #wake: (() => void) | undefined;
   #isClosed = false;
 
-  constructor(
-    context: ClientContext,
-    retention: () => Promise<Retention>,
-    options?: GcOptions,
-    authority?: SafePointAuthority,
-  ) {
+  constructor(context: ClientContext, storage: Storage, options?: GcOptions, authority?: SafePointAuthority) {
     this.#context = context;
-    this.#retention = retention;
+    this.#storage = storage;
     this.#options = options;
     this.#authority = authority;
     if (options === undefined) return;
@@ -114,9 +113,18 @@ export class GarbageCollector implements GarbageCollection {
     return this.#authority === undefined ? this.#collectedTs : (await this.#authority.pd.getGcState()).gcSafePoint;
   }
 
+  async keepsChangesAfter(ts: Ts, { isHeld = false } = {}): Promise<boolean> {
+    // A former single server has collected up to the transaction safe point, and left the GC safe point alone.
+    const { txnSafePoint = NO_TS } = (await (this.#authority?.pd ?? this.#options?.localPd)?.getGcState()) ?? {};
+    const known = [txnSafePoint, this.#collectedTs, await readRecordedSafePoint(this.#storage)].reduce(maxOfTs);
+    if (known !== NO_TS || isHeld) return ts >= known;
+    const retention = await readRetention(this.#storage, this.#options);
+    return ts >= maxPossibleSafePoint(retention, await this.#context.oracle.getTs());
+  }
+
   /** Returns the oldest timestamp that this process needs to stay readable. */
   async oldestRequiredTs(): Promise<Ts> {
-    const { lifeMs, maxWaitMs } = await this.#retention();
+    const { lifeMs, maxWaitMs } = await readRetention(this.#storage, this.#options);
     const now = await this.#context.oracle.getTs();
     const oldestAllowed = earlierTs(now, maxWaitMs);
     const { safePoint } = this.#context.garbage;
@@ -159,9 +167,11 @@ export class GarbageCollector implements GarbageCollection {
     const authority = this.#authority;
     if (authority === undefined) {
       this.#context.garbage.advance(wanted);
-      // A full disk must not stop the round that frees it.
-      await this.#options?.recordSafePoint?.(wanted).catch(reportIfBug);
+      const pd = this.#options?.localPd;
+      // A full disk must not stop the round that frees it. Unlike PD, the store has space reserved for its record.
+      await pd?.advanceTxnSafePoint(wanted).catch(reportIfBug);
       if (!(await this.#resolveAllLocks(wanted))) return 0;
+      if (pd !== undefined && !(await this.#record(wanted))) return 0;
       this.#collectedTs = wanted;
       const pass = new GcPass(this.#context.timers, wanted, () => this.#isClosed);
       await this.#forEachRegion({ start: MIN_KEY }, (region) => pass.clean(region));
@@ -174,8 +184,17 @@ export class GarbageCollector implements GarbageCollection {
     if ((await this.safePoint()) >= safePoint || this.#isClosed) return 0;
     await this.#pause(authority.graceMs);
     if (this.#isClosed) return 0;
-    if (await this.#resolveAllLocks(safePoint)) await authority.pd.advanceGcSafePoint(safePoint);
+    if ((await this.#resolveAllLocks(safePoint)) && (await this.#record(safePoint)))
+      await authority.pd.advanceGcSafePoint(safePoint);
     return 0;
+  }
+
+  /** Returns false if the store does not take the record, which leaves the garbage to the next round. */
+  #record(safePoint: Ts): Promise<boolean> {
+    return raiseRecordedSafePoint(this.#storage, safePoint).then(
+      () => true,
+      recoverWith(() => false),
+    );
   }
 
   /**

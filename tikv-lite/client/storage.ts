@@ -105,6 +105,11 @@ export interface GarbageCollection {
   afterRound(listener: (safePoint: Ts) => Promise<void>): () => void;
   /** Returns the GC safe point as it is now. A read at or above it that has ended before the call was complete. */
   safePoint(): Promise<Ts>;
+  /**
+   * Returns whether every change after `ts` is provably still there. Without a known safe point, only the GC life time
+   * proves that, or `isHeld`, which says that the caller has held GC back at `ts` all along.
+   */
+  keepsChangesAfter(ts: Ts, options?: { readonly isHeld: boolean }): Promise<boolean>;
 }
 
 /** What any process needs in order to finish a prepared transaction. */

@@ -50,6 +50,8 @@ export interface BinlogStart {
    * it.
    */
   readonly hasEnded?: boolean | undefined;
+  /** Where an ended log has ended, if that is known. */
+  readonly last?: { readonly file: number; readonly executed: string } | undefined;
   /** GTIDs from other sources that predate the log. */
   readonly adopted?: string | undefined;
   /** The settings in effect at the start. Absent in logs written by earlier versions. */

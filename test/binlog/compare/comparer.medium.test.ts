@@ -64,8 +64,6 @@ async function openCluster(t: TestContext, kinds: string, { setup = [] as string
     states: async () => statesOf(await checkBinlogs(cluster.ctl)),
     only: ({ address }: ServedNode) => cluster.client({ isUsable: (one) => one === address, isPassive: true }),
     firstFile: (folder: string) => readFile(join(directory, folder, 'binlog.000001')),
-    /** A copy ends before its own second, whose commits the node generates, so their versions must still exist. */
-    nextSecond: () => pause(realEnv.timers, 1000),
   };
 }
 
@@ -115,7 +113,6 @@ test('a node that differs from the majority stops serving, also after a restart,
 test('the operator can choose a copy that the majority has outvoted', async (t) => {
   const cluster = await openCluster(t, 'rww');
   assert.deepEqual(await cluster.states(), ['outvoted', 'majority', 'majority']);
-  await cluster.nextSecond();
   await assert.rejects(rebuildBinlogs(cluster.ctl, '127.0.0.1:1'), /no binlog node has the address/);
   const rebuilt = await rebuildBinlogs(cluster.ctl, cluster.nodes[0].address);
   assert.deepEqual(cluster.statesOf(rebuilt), ['identical', 'identical', 'identical']);
@@ -174,7 +171,6 @@ test('a node has no vote on a file that it has purged, and one that joins later 
   assert.deepEqual(await cluster.states(), ['identical', 'identical', 'identical']);
 
   await cluster.server.forget();
-  await cluster.nextSecond();
   cluster.nodes.push(await cluster.add('late'));
   await cluster.run("INSERT INTO d.t VALUES (3, 'after the join')");
   assert.deepEqual(await cluster.states(), Array(4).fill('identical'));
@@ -185,7 +181,6 @@ test('of two nodes, the one with a damaged file loses', async (t) => {
   const cluster = await openCluster(t, 'rr');
   const damaged = cluster.nodes[1];
   await cluster.server.forget();
-  await cluster.nextSecond();
   await cluster.run("INSERT INTO d.t VALUES (3, 'after the collection')");
   await damaged.stop();
   const bytes = await cluster.firstFile('node1');
@@ -201,7 +196,6 @@ test('a rebuild installs its copy even if the log was being opened when the copy
   const cluster = await openCluster(t, 'rrw');
   const { node } = cluster.nodes[2];
   assert.deepEqual(await cluster.states(), ['majority', 'majority', 'outvoted']);
-  await cluster.nextSecond();
   const [open, reopen] = [LogFiles.open.bind(LogFiles), node.reopen.bind(node)];
   const replaceFile = realEnv.disk.replaceFile.bind(realEnv.disk);
   const openings = new EventEmitter();
