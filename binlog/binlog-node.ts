@@ -403,17 +403,16 @@ export class BinlogNode implements BinaryLog {
     return this.#sideLogs.of(name);
   }
 
-  files(log = ''): Promise<readonly LogFile[]> {
-    return this.#withNamedLog(log, (served) => served.files());
+  files(log = '', options?: { readonly mayLag: boolean }): Promise<readonly LogFile[]> {
+    return this.#withNamedLog(log, (served) => served.files(log, options));
   }
 
   async *events(from: Partial<LogPosition>): AsyncIterable<ShowBinlogEventsRow> {
     yield* ((await this.#sideLog(from.file ?? '')) ?? (await this.#servedLog())).events(from);
   }
 
-  async purge(until: { readonly file: string } | { readonly beforeMs: number }): Promise<void> {
-    const side = 'file' in until ? await this.#sideLog(until.file) : undefined;
-    return (side ?? (await this.#servedLog())).purge(until);
+  purge(until: { readonly file: string } | { readonly beforeMs: number }): Promise<void> {
+    return this.#withNamedLog('file' in until ? until.file : '', (served) => served.purge(until));
   }
 
   async dump(request: DumpRequest, client: DumpClient): Promise<void> {

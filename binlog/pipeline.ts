@@ -194,6 +194,7 @@ export class Pipeline {
   async #close(): Promise<void> {
     this.#end(undefined);
     this.#subscription.close();
+    this.files.stopWaitingForSpace();
     await this.#emitter.close();
     await this.files.close();
   }

@@ -16,7 +16,11 @@ import { ServedLog } from './serve/served-log.ts';
 /** How long a statement waits for a binlog that is opening or lagging. */
 export const CATCH_UP_TIMEOUT_MS = 60_000;
 
-export function servePipeline(pipeline: Pipeline, { env, storage }: PipelineOptions, serverUuid: string): ServedLog {
+/** How often a statement that waits for the binlog checks whether a full disk is the reason. */
+const FULL_DISK_CHECK_MS = 500;
+
+export function servePipeline(pipeline: Pipeline, options: PipelineOptions, serverUuid: string): ServedLog {
+  const { env, storage } = options;
   const subject = pipeline.files.name === MAIN_LOG ? 'the binlog' : pipeline.files.name;
   const { timers } = env;
   const { files } = pipeline;
@@ -32,7 +36,7 @@ export function servePipeline(pipeline: Pipeline, { env, storage }: PipelineOpti
       throw sqlErrors.binlogLoggingImpossible(`${subject} is being reopened; try again`);
     });
     const reached = Promise.race([caughtUp.then(() => true), stalled]);
-    const outcome = await withTimeout(timers, CATCH_UP_TIMEOUT_MS, reached).finally(stopWatching);
+    const outcome = await waitUnlessDiskIsFull(pipeline, options, reached).finally(stopWatching);
     if (outcome === false) throw stalledLogError(subject);
     if (outcome === undefined) throw sqlErrors.binlogLoggingImpossible(`${subject} ${reasonForLag(pipeline)}`);
   };
@@ -43,6 +47,21 @@ export function servePipeline(pipeline: Pipeline, { env, storage }: PipelineOpti
     reach: (ts, isUrgent) => (isUrgent ? pipeline.catchUpTo(ts) : files.waitForCommitTs(ts)),
   });
   return new ServedLog({ files, timers, serverUuid, catchUp, lag });
+}
+
+/** Returns undefined after the time limit, and false if the log waits for a transaction that a full disk keeps from ending. */
+async function waitUnlessDiskIsFull(
+  pipeline: Pipeline,
+  { env, directory, reserveBytes = 0 }: PipelineOptions,
+  reached: Promise<boolean>,
+): Promise<boolean | undefined> {
+  const isFull = async (): Promise<boolean> => (await env.disk.freeBytes(directory)) < reserveBytes;
+  for (let waitedMs = 0; waitedMs < CATCH_UP_TIMEOUT_MS; waitedMs += FULL_DISK_CHECK_MS) {
+    const outcome = await withTimeout(env.timers, FULL_DISK_CHECK_MS, reached);
+    if (outcome !== undefined) return outcome;
+    if (pipeline.feedStall?.transaction !== undefined && (await isFull())) return false;
+  }
+  return undefined;
 }
 
 function reasonForLag({ feedStall: holdUp }: Pipeline): string {

@@ -206,6 +206,7 @@ export {
   BINLOG_HISTORY_LOST,
   BINLOG_PREFIX_DIFFERS,
   BINLOG_STALLED_TEXT,
+  BINLOG_UNWRITABLE,
 } from './statement/binary-log.ts';
 export type { BatchedTransaction } from './statement/binlog-metadata.ts';
 export type { ColumnMatch, EventDecoder, JsonPatch, ReplayedRow, ReplayedRows } from './statement/event-decoder.ts';

@@ -84,6 +84,7 @@ export {
   settingsIdOf,
   statementNumberOf,
 } from './mvcc/statement-order.ts';
+export { RELAY_DATA_PREFIX } from './raftstore/admission.ts';
 export { type LockedDirectory, lockStoreDirectory, openStore, readStoreIdentity } from './raftstore/open-store.ts';
 export { regionRangeOf } from './raftstore/region-keys.ts';
 export type { RegionAdmin, RegionKv, RegionObserver, RegionSplit } from './raftstore/region-kv.ts';

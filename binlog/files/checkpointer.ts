@@ -5,8 +5,8 @@
 
 import { PeriodicTask, physicalMsOf } from '../../base/index.ts';
 import { type Checkpoint, writeCheckpoint } from './checkpoint.ts';
-import type { LogDirectory } from './listed-files.ts';
-import { writeIndex } from './log-names.ts';
+import { isDiskFull, type LogDirectory } from './listed-files.ts';
+import { removeIndex, writeIndex } from './log-names.ts';
 
 /** The operations that checkpointing needs from the binlog. */
 export interface CheckpointedLog {
@@ -32,9 +32,8 @@ export class Checkpointer {
   #pendingCheckpoint: Checkpoint | undefined;
   #saving: Promise<void> | undefined;
   #indexedFileList = '';
-  #indexWritten: Promise<void> = Promise.resolve();
+  #lastWrite: Promise<void> = Promise.resolve();
   #isFailing = false;
-  readonly #saveWaiters: (() => void)[] = [];
 
   constructor(options: LogDirectory, saved: Checkpoint, log: CheckpointedLog) {
     this.#options = options;
@@ -74,13 +73,6 @@ export class Checkpointer {
     const isIdle = checkpoint.file === file && checkpoint.position === position;
     if (isIdle && physicalMsOf(checkpoint.ts) < physicalMsOf(ts) + IDLE_INTERVAL_MS) return;
     this.#pendingCheckpoint = checkpoint;
-    for (const resolve of this.#saveWaiters.splice(0)) resolve();
-  }
-
-  /** Saves the marked checkpoint, after waiting for one to be marked if necessary. */
-  async next(): Promise<void> {
-    if (this.#pendingCheckpoint === undefined) await new Promise<void>((resolve) => this.#saveWaiters.push(resolve));
-    await this.save();
   }
 
   save(): Promise<void> {
@@ -90,13 +82,36 @@ export class Checkpointer {
     return this.#saving;
   }
 
+  /** Updates the index, if the list has changed. Without space for that, it removes the index until a later call. */
   writeIndex(): Promise<void> {
-    const numbers = this.#log.list();
-    this.#indexedFileList = String(numbers);
-    const write = (): Promise<void> => writeIndex(this.#options.disk, this.#options.directory, numbers);
-    // An earlier list that landed last would name purged files, which the next start would take for lost ones.
-    this.#indexWritten = this.#indexWritten.then(write, write);
-    return this.#indexWritten;
+    const { disk, directory } = this.#options;
+    return this.#inOrder(async () => {
+      const numbers = this.#log.list();
+      if (String(numbers) === this.#indexedFileList) return;
+      try {
+        await writeIndex(disk, directory, numbers);
+        this.#indexedFileList = String(numbers);
+      } catch (error) {
+        if (!isDiskFull(error)) throw error;
+        this.#indexedFileList = '';
+        await removeIndex(disk, directory);
+      }
+    });
+  }
+
+  /** Saves a checkpoint whose events are durable, unless one in a later file is saved. */
+  write(checkpoint: Checkpoint): Promise<void> {
+    return this.#inOrder(async () => {
+      if (checkpoint.file < this.#lastSavedCheckpoint.file) return;
+      await writeCheckpoint(this.#options.disk, this.#options.directory, checkpoint);
+      this.#lastSavedCheckpoint = checkpoint;
+    });
+  }
+
+  /** An earlier index or checkpoint that landed last would name purged files, which the next start would take for lost. */
+  #inOrder(write: () => Promise<void>): Promise<void> {
+    this.#lastWrite = this.#lastWrite.then(write, write);
+    return this.#lastWrite;
   }
 
   async #save(): Promise<void> {
@@ -104,9 +119,8 @@ export class Checkpointer {
     const marked = this.#pendingCheckpoint;
     if (marked === undefined) return;
     await this.#log.sync();
-    if (String(this.#log.list()) !== this.#indexedFileList) await this.writeIndex();
-    await writeCheckpoint(this.#options.disk, this.#options.directory, marked);
-    this.#lastSavedCheckpoint = marked;
+    await this.writeIndex();
+    await this.write(marked);
     this.#pendingCheckpoint = undefined;
     this.#isFailing = false;
   }

@@ -1,6 +1,6 @@
 /** Lists the binlog files on disk at startup and truncates them to the last checkpoint. */
 
-import { type Disk, type Logger, type Timers, withResource } from '../../base/index.ts';
+import { type Disk, DiskError, type Logger, type Timers, withResource } from '../../base/index.ts';
 import { GtidSet } from '../../engine/index.ts';
 import type { BinlogStart } from '../../sql/index.ts';
 import { DamagedLog, readEvents } from '../format/event-reader.ts';
@@ -37,6 +37,10 @@ const HEAD_BYTES = 4096;
 const ROTATE_TAIL_BYTES = 16;
 /** The file offset of the flags of the first event. */
 export const FILE_FLAGS_OFFSET = MAGIC.length + HEADER_BYTES - 2;
+
+export function isDiskFull(error: unknown): boolean {
+  return error instanceof DiskError && error.code === 'ENOSPC';
+}
 
 export async function fileNumbers({ disk, directory }: LogDirectory): Promise<readonly number[]> {
   const numbers = (await disk.list(directory)).map((name) => logNumber(name)).filter((number) => number !== undefined);

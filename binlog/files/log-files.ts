@@ -16,6 +16,7 @@ import {
   type Logger,
   partitionPoint,
   physicalMsOf,
+  reportIfBug,
   type Ts,
   type ValueOrPromise,
 } from '../../base/index.ts';
@@ -49,6 +50,7 @@ import { isIntactEvent, type LogContents, LogReader } from './log-reader.ts';
 import { LogTail, type LogTailOptions } from './log-tail.ts';
 import { GtidSetBuilder, visitTransactions } from './logged-transactions.ts';
 import { PositionIndex } from './position-index.ts';
+import { Purger } from './purger.ts';
 import { MAX_VERIFIED_BYTES, type RecoverOptions, recoverLog } from './recover-log.ts';
 import { ReplicationSlotRetention, type SlotRetentionOptions } from './slot-files.ts';
 import { syncPoint } from './sync-points.ts';
@@ -85,7 +87,7 @@ export class LogFiles {
   readonly #listeners = new Set<() => void>();
   readonly #readers = new Set<LogReader>();
   readonly #positionIndex = new PositionIndex();
-  readonly #replicationSlots: ReplicationSlotRetention;
+  readonly #purger: Purger;
   readonly #eventBuffer = new EventBuffer();
   /** The number of transactions in the last file. */
   #sequenceNumber: number;
@@ -103,12 +105,12 @@ export class LogFiles {
   /** True while a transaction is partly written. If it failed, the binlog can only be closed. */
   #isMidTransaction = false;
   #isConfirmed = false;
+  #isPurgingExpired = false;
   #isClosed = false;
   #timestampWaiters: { readonly ts: Ts; readonly resolve: () => void; readonly reject: (error: Error) => void }[] = [];
 
   private constructor(options: LogFilesOptions, files: ListedFile[], checkpoint: Checkpoint) {
     this.#options = options;
-    this.#replicationSlots = new ReplicationSlotRetention(options);
     this.#files = files;
     this.#reachedCommitTs = checkpoint.ts;
     this.#lastCommitTs = checkpoint.ts;
@@ -127,7 +129,22 @@ export class LogFiles {
       mark: () => this.#markCheckpointNow(),
       sync: () => this.#tail.sync(),
       list: () => this.#files.map((file) => file.number),
-      saved: () => this.#purgeExpiredFiles(),
+      saved: () => this.#purgeExpiredFiles().then(() => this.#purger.ensureReserve()),
+    });
+    // No checkpoint is saved while the disk is full.
+    this.#tail.onDiskFull = () => void this.#purgeExpiredFiles().catch(reportIfBug);
+    const slots = new ReplicationSlotRetention(options);
+    this.#purger = new Purger(options, {
+      files,
+      tail: this.#tail,
+      checkpoints: this.#checkpoints,
+      mark: () => this.#markCheckpointNow(),
+      firstRetainedFile: (wanted) => slots.firstRetainedFile(wanted, files, this.#settings),
+      filesInUse: () => [...this.#readers].map((reader) => reader.file),
+      forget: (file) => {
+        this.#positionIndex.removeFile(file);
+        this.checksums.removeFile(file);
+      },
     });
   }
 
@@ -145,6 +162,7 @@ export class LogFiles {
     );
     if (kept === undefined) await log.#initializeNewLog(options);
     else log.#isConfirmed = await readConfirmation(options);
+    await log.#purger.ensureReserve().catch(reportIfBug);
     log.#checkpoints.start();
     // The newest files come first. A small current file was verified when it was opened.
     const unverified = log.#files.filter((file) => file !== log.#lastFile() || file.end > MAX_VERIFIED_BYTES);
@@ -271,6 +289,11 @@ export class LogFiles {
     });
   }
 
+  /** Makes a full disk fail the append that waits for it, so that the log can be closed. */
+  stopWaitingForSpace(): void {
+    this.#tail.failsWhenDiskFull = true;
+  }
+
   /**
    * Saves a final checkpoint and closes the files. Anything that cannot be saved, for example on a full disk, is
    * regenerated after a restart.
@@ -279,9 +302,10 @@ export class LogFiles {
     this.#isClosed = true;
     for (const { reject } of this.#timestampWaiters.splice(0)) reject(new Error('the binlog was closed'));
     this.#wakeWaiters();
-    this.#tail.failsWhenDiskFull = true;
+    this.stopWaitingForSpace();
     await this.checksums.close();
     await this.#checkpoints.close();
+    await this.#purger.close();
     try {
       await this.#checkpoints.save();
       await this.#checkpoints.save();
@@ -399,18 +423,20 @@ export class LogFiles {
   }
 
   #markCheckpointNow(): void {
-    if (this.#isCommitTsComplete && this.#checkpoints.canMark) this.#markCheckpoint(this.#reachedCommitTs);
+    if (this.#isCommitTsComplete && this.#checkpoints.canMark)
+      this.#checkpoints.mark(this.#checkpointAt(this.#reachedCommitTs));
   }
 
   /** Marks a checkpoint only if it needs no dependency state, which is the case about once a second. */
   #checkpointIfNoDependencies(ts: Ts, nextTs: Ts): void {
+    if (this.#purger.needsCheckpointIn(this.#lastFile().number)) this.#purger.addCheckpoint(this.#checkpointAt(ts));
     if (this.#checkpoints.canMark && this.#dependencies.needsNoHistory(this.#sequenceNumber, secondsOf(nextTs)))
-      this.#markCheckpoint(ts);
+      this.#checkpoints.mark(this.#checkpointAt(ts));
   }
 
-  /** Marks a checkpoint. The binlog must contain exactly the transactions up to `ts`. */
-  #markCheckpoint(ts: Ts): void {
-    this.#checkpoints.mark({
+  /** The binlog must contain exactly the transactions up to `ts`. */
+  #checkpointAt(ts: Ts): Checkpoint {
+    return {
       startTs: this.#options.startTs,
       ts,
       file: this.#lastFile().number,
@@ -421,7 +447,7 @@ export class LogFiles {
       syncSecond: this.#options.syncUuid === undefined ? undefined : this.#syncPointSecond,
       dependencies: this.#dependencies.state(this.#sequenceNumber, secondsOf(ts)),
       settings: this.#settings,
-    });
+    };
   }
 
   #wakeWaiters(): void {
@@ -434,13 +460,8 @@ export class LogFiles {
    * Removes the files before `number`, except those that are being read or that a replication slot still needs. Nodes
    * may keep different files, which does not affect the content of later ones.
    */
-  async purge(number: number): Promise<void> {
-    // A restart needs the file of the last checkpoint.
-    while (this.#checkpoints.saved.file < number) {
-      this.#markCheckpointNow();
-      await this.#checkpoints.next();
-    }
-    await this.#removeFilesBefore(number);
+  purge(number: number): Promise<void> {
+    return this.#purger.purge(number);
   }
 
   /** Removes the files that were last written before the given time. The current file is kept. */
@@ -456,9 +477,13 @@ export class LogFiles {
 
   async #purgeExpiredFiles(): Promise<void> {
     const seconds = this.expirySeconds;
-    if (seconds === undefined) return;
-    const first = this.#firstFileSince(this.#options.clusterClock.nowMs() - seconds * 1000);
-    await this.#removeFilesBefore(Math.min(first, this.#checkpoints.saved.file));
+    if (seconds === undefined || this.#isPurgingExpired) return;
+    this.#isPurgingExpired = true;
+    try {
+      await this.#purger.purgeSaved(this.#firstFileSince(this.#options.clusterClock.nowMs() - seconds * 1000));
+    } finally {
+      this.#isPurgingExpired = false;
+    }
   }
 
   /**
@@ -468,22 +493,6 @@ export class LogFiles {
   #firstFileSince(timeMs: number): number {
     const next = this.#files.findIndex((file, i) => i > 0 && file.seconds * 1000 >= timeMs);
     return (this.#files[next - 1] ?? this.#lastFile()).number;
-  }
-
-  async #removeFilesBefore(number: number): Promise<void> {
-    const { disk, directory } = this.#options;
-    if (this.#firstFile().number >= number) return;
-    const wanted = await this.#replicationSlots.firstRetainedFile(number, this.#files, this.#settings);
-    const first = Math.min(wanted, ...[...this.#readers].map((reader) => reader.file));
-    const gone = this.#files.filter((file) => file.number < first);
-    if (gone.length === 0) return;
-    this.#files.splice(0, gone.length);
-    await this.#checkpoints.writeIndex();
-    for (const { number: old } of gone) {
-      this.#positionIndex.removeFile(old);
-      this.checksums.removeFile(old);
-      await disk.remove(`${directory}/${logName(old)}`);
-    }
   }
 
   // ---- reading --------------------------------------------------------------------------------------------------------

@@ -21,6 +21,11 @@ export function writeIndex(disk: Disk, directory: string, numbers: readonly numb
   return disk.replaceFile(`${directory}/binlog.index`, Buffer.from(lines.join('')));
 }
 
+export async function removeIndex(disk: Disk, directory: string): Promise<void> {
+  await disk.remove(`${directory}/binlog.index`);
+  await disk.syncDirectory(directory);
+}
+
 /** Returns the numbers of the files in `binlog.index`. A file is removed from the index before it is deleted. */
 export async function readIndex(disk: Disk, directory: string): Promise<ReadonlySet<number>> {
   const lines = Buffer.from((await disk.readFile(`${directory}/binlog.index`)) ?? [])

@@ -3,8 +3,8 @@
  * in the background. An append never waits for a sync, and waits for a write only under backpressure.
  */
 
-import { DiskError, type DiskFile, partOf, pause } from '../../base/index.ts';
-import { FILE_FLAGS_OFFSET, type LogDirectory } from './listed-files.ts';
+import { DiskError, type DiskFile, partOf, pause, reportIfBug, withResolvers, withResource } from '../../base/index.ts';
+import { FILE_FLAGS_OFFSET, isDiskFull, type LogDirectory } from './listed-files.ts';
 import { logName } from './log-names.ts';
 
 /** Consecutive complete events of one file. */
@@ -51,6 +51,8 @@ export class LogTail {
   #lastIncrementalSync: Promise<void> | undefined;
   #openFile: { readonly number: number; readonly file: DiskFile } | undefined;
   #writing: Promise<void> | undefined;
+  /** The disk operations of `#writing` that are under way. It is undefined while that waits for space. */
+  #attempt: Promise<void> | undefined;
   #failure: unknown;
   #isDiskFull = false;
   /** Makes a full disk fail writes instead of stalling them. */
@@ -58,6 +60,10 @@ export class LogTail {
   /** True while appends have been waiting for a long time, because the disk is full or does not respond. */
   isStalled = false;
   onStall: (() => void) | undefined;
+  /** Called about once a second while the disk is full. */
+  onDiskFull: (() => void) | undefined;
+  #isBacklogged = false;
+  #nextFull: ReturnType<typeof withResolvers<void>> | undefined;
 
   /** Continues at `position` of `file`. Call `beginFile` to start a new file. */
   constructor(options: LogTailOptions, file: number, position: number) {
@@ -74,6 +80,12 @@ export class LogTail {
   /** True while the binlog is waiting for free disk space. */
   get isFull(): boolean {
     return this.#isDiskFull;
+  }
+
+  /** Resolves when a write next finds the disk full. */
+  untilFull(): Promise<void> {
+    this.#nextFull ??= withResolvers<void>();
+    return this.#nextFull.promise;
   }
 
   /** Directs the following events to the start of a new file. */
@@ -105,16 +117,20 @@ export class LogTail {
   }
 
   async #waitForBacklog(): Promise<void> {
-    const timer = this.#options.timers.after(this.#isDiskFull ? 0 : STALL_AFTER_MS, () => {
-      this.isStalled = true;
-      this.onStall?.();
-    });
+    this.#isBacklogged = true;
+    const timer = this.#options.timers.after(this.#isDiskFull ? 0 : STALL_AFTER_MS, () => this.#stall());
     try {
       await this.#waitUntilWritten();
     } finally {
       timer.cancel();
-      this.isStalled = false;
+      this.isStalled = this.#isBacklogged = false;
     }
+  }
+
+  #stall(): void {
+    if (this.isStalled) return;
+    this.isStalled = true;
+    this.onStall?.();
   }
 
   /** Returns events from `position` up to at most `end`, if they are still in memory. */
@@ -139,6 +155,31 @@ export class LogTail {
   async #syncWritten(): Promise<void> {
     this.#unsyncedBytes = 0;
     await this.#openFile?.file.sync();
+  }
+
+  /** Makes a file durable up to `end`, ahead of the earlier files and without regard to the reserved space. */
+  async syncPrefix(number: number, end: number): Promise<void> {
+    const { disk, directory } = this.#options;
+    const chunks = this.#chunks.filter(({ file, start }) => file === number && start < end);
+    await withResource(await disk.open(`${directory}/${logName(number)}`, { create: true }), async (file) => {
+      for (const { start, bytes, written, length } of chunks) {
+        const to = Math.min(length, end - start);
+        if (written < to) await file.write(start + written, [bytes.subarray(written, to)]);
+      }
+      await file.sync();
+    });
+    await disk.syncDirectory(directory);
+  }
+
+  /** Stops writing the files before `number`, so that their removal frees their space. */
+  async abandonFilesBefore(number: number): Promise<void> {
+    while (this.#attempt !== undefined) await this.#attempt.catch(reportIfBug);
+    for (const { file, length, written } of this.#chunks) if (file < number) this.#unwrittenBytes -= length - written;
+    this.#chunks = this.#chunks.filter(({ file }) => file >= number);
+    const open = this.#openFile;
+    if (open === undefined || open.number >= number) return;
+    this.#openFile = undefined;
+    await open.file.close();
   }
 
   /** Closes the file. Unsynced events may be lost. */
@@ -188,20 +229,31 @@ export class LogTail {
   }
 
   async #write(): Promise<void> {
-    for (let chunks = this.#nextUnwrittenChunks(); chunks.length > 0; chunks = this.#nextUnwrittenChunks()) {
-      const [{ file: number, start, written }] = chunks as [Chunk];
-      const file = await this.#retryWhileFull(() => this.#fileOf(number));
-      const views = chunks.map((chunk) => chunk.bytes.subarray(chunk.written, chunk.length));
-      await this.#retryWhileFull(() => file.write(start + written, views));
-      for (const [i, view] of views.entries()) {
-        (chunks[i] as Chunk).written += view.length;
-        this.#unwrittenBytes -= view.length;
-        this.#unsyncedBytes += view.length;
-      }
+    while (this.#unwrittenBytes > 0) {
+      await this.#retryWhileFull(() => {
+        this.#attempt = this.#writeOldestFile().finally(() => {
+          this.#attempt = undefined;
+        });
+        return this.#attempt;
+      });
       this.#evictOldChunks();
       if (this.#unsyncedBytes < MAX_UNSYNCED_BYTES) continue;
       this.#lastIncrementalSync = this.#syncWritten();
       await this.#lastIncrementalSync;
+    }
+  }
+
+  async #writeOldestFile(): Promise<void> {
+    const chunks = this.#nextUnwrittenChunks();
+    if (chunks[0] === undefined) return;
+    const { file: number, start, written } = chunks[0];
+    const file = await this.#fileOf(number);
+    const views = chunks.map((chunk) => chunk.bytes.subarray(chunk.written, chunk.length));
+    await file.write(start + written, views);
+    for (const [i, view] of views.entries()) {
+      (chunks[i] as Chunk).written += view.length;
+      this.#unwrittenBytes -= view.length;
+      this.#unsyncedBytes += view.length;
     }
   }
 
@@ -254,10 +306,14 @@ export class LogTail {
         this.#isDiskFull = false;
         return result;
       } catch (error) {
-        if (!(error instanceof DiskError && error.code === 'ENOSPC') || this.failsWhenDiskFull) throw error;
+        if (!isDiskFull(error) || this.failsWhenDiskFull) throw error;
         if (!this.#isDiskFull)
           logger.error({ directory, err: error }, 'the disk is full; the binlog is paused until space is available');
         this.#isDiskFull = true;
+        if (this.#isBacklogged) this.#stall();
+        this.#nextFull?.resolve();
+        this.#nextFull = undefined;
+        this.onDiskFull?.();
         await pause(timers, FULL_DISK_PAUSE_MS);
       }
     }

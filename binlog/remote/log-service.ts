@@ -43,8 +43,8 @@ export function addBinlogService(
   server.add(binlogpb.BinaryLogDefinition, {
     status: ({ at, log: name }) =>
       ifAvailable(name, () => log.status(at === 0n ? undefined : (at as Ts), name)).then(statusToProto),
-    files: async ({ log: wanted }) => {
-      const files = await ifAvailable(wanted, () => log.files(wanted));
+    files: async ({ log: wanted, mayLag }) => {
+      const files = await ifAvailable(wanted, () => log.files(wanted, { mayLag }));
       return { files: files.map(({ name, bytes }) => ({ name, bytes: BigInt(bytes) })) };
     },
     purge: ({ until }) => {

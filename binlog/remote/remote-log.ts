@@ -35,6 +35,7 @@ import {
   type ShowBinlogEventsRow,
 } from '../../sql/index.ts';
 import { LOST_NOTICE_MS, noticeTriggeredTask, type Storage } from '../../tikv-lite/index.ts';
+import { logNumber } from '../files/log-names.ts';
 import { startMetadataCleanup } from '../note-cleanup.ts';
 import { isBehindLogError, isStalledLogError } from '../serve/lag-errors.ts';
 import { wrapDumpClient } from '../serve/mariadb-client.ts';
@@ -85,6 +86,7 @@ const RETRY_MS = 100;
 /** The MySQL errors that mean that a node is unreachable or shutting down. */
 const LOGGING_IMPOSSIBLE = 1598;
 const SERVER_SHUTDOWN = 1053;
+const UNKNOWN_TARGET_BINLOG = 1373;
 /** The message of a gRPC status that carries an error number, a SQLSTATE and a text. */
 const SQL_ERROR = /^(\d+) (\w{5}) (.*)$/s;
 
@@ -152,18 +154,41 @@ export class RemoteLog implements BinaryLog {
     return status;
   }
 
-  async files(log = ''): Promise<readonly LogFile[]> {
+  async files(log = '', { mayLag = false } = {}): Promise<readonly LogFile[]> {
     if (!(await this.#hasBinlogStarted())) return [];
-    const { files } = await this.#callNode((service) => service.files({ log }, CALL_OPTIONS));
+    const { files } = await this.#callNode((service) => service.files({ log, mayLag }, CALL_OPTIONS));
     return files.map(({ name, bytes }) => ({ name, bytes: Number(bytes) }));
   }
 
+  /** Purges the files of every node that serves them, because any of them may be short of space. */
   async purge(until: { readonly file: string } | { readonly beforeMs: number }): Promise<void> {
+    if (!(await this.#hasBinlogStarted())) return;
     const place =
       'file' in until
         ? ({ $case: 'file', value: until.file } as const)
         : ({ $case: 'beforeMs', value: BigInt(Math.floor(until.beforeMs)) } as const);
-    await this.#callNode((service) => service.purge({ until: place }, CALL_OPTIONS));
+    const { storage, isUsable = () => true } = this.#options;
+    const addresses = (await binlogAddresses(storage)).filter(isUsable);
+    const nodes =
+      addresses.length === 0 ? [await this.#connectedNode()] : addresses.map((one) => this.#connectionTo(one));
+    const failureOf = (node: Node, work: () => Promise<unknown>): Promise<unknown> =>
+      node.channel
+        .ready(CONNECT_OPTIONS)
+        .then(work)
+        .then(
+          () => undefined,
+          (error: unknown) => this.#translateError(error, node),
+        );
+    const failures = await Promise.all(
+      nodes.map((node) => failureOf(node, () => node.service.purge({ until: place }, CALL_OPTIONS))),
+    );
+    if (!failures.includes(undefined)) throw failures.find((error) => !canFailOver(error)) ?? failures[0];
+    for (const [at, node] of nodes.entries()) {
+      let failure = failures[at];
+      if ('file' in until && failure instanceof SqlError && failure.errno === UNKNOWN_TARGET_BINLOG)
+        failure = await failureOf(node, () => purgeIfBehind(node.service, until.file));
+      if (failure !== undefined && !canFailOver(failure)) throw failure;
+    }
   }
 
   async *events({ file = '', position = 0 }: Partial<LogPosition>): AsyncIterable<ShowBinlogEventsRow> {
@@ -312,6 +337,14 @@ export class RemoteLog implements BinaryLog {
     const where = addresses.length === 0 ? 'runs' : `answers at ${addresses.join(', ')}`;
     throw sqlErrors.binlogLoggingImpossible(`no binlog node ${where}: start one with shoal binlog`);
   }
+}
+
+/** A node whose disk is full may not have reached the file. It then keeps only its current one. */
+async function purgeIfBehind(service: Service, file: string): Promise<void> {
+  const [log = ''] = file.split('.');
+  const current = (await service.files({ log, mayLag: true }, CALL_OPTIONS)).files.at(-1)?.name;
+  if (current !== undefined && (logNumber(current, log) ?? 0) < (logNumber(file, log) ?? 0))
+    await service.purge({ until: { $case: 'file', value: current } }, CALL_OPTIONS);
 }
 
 function isUnavailable(error: unknown): boolean {

@@ -19,7 +19,7 @@ import { EVENT_LENGTH_OFFSET, MAGIC } from '../format/event-types.ts';
 import { Dump } from './dump.ts';
 import { type DumpStart, requireSamePrefix, resolveDumpStart } from './dump-start.ts';
 import { eventInfo } from './event-lines.ts';
-import { behindLogError, stalledLogError } from './lag-errors.ts';
+import { behindLogError, isStalledLogError, stalledLogError } from './lag-errors.ts';
 import { type LagWatch, MAX_LAG_MS } from './lag-watch.ts';
 import { wrapDumpClient } from './mariadb-client.ts';
 
@@ -62,9 +62,9 @@ export class ServedLog implements BinaryLog {
     return { file: logName(file, files.name), position, executed, purged: files.purgedGtids };
   }
 
-  async files(): Promise<readonly LogFile[]> {
+  async files(_log?: string, { mayLag = false } = {}): Promise<readonly LogFile[]> {
     const { files, catchUp } = this.#options;
-    await catchUp();
+    if (!mayLag) await catchUp();
     return files.files.map(({ number, end }) => ({ name: logName(number, files.name), bytes: end }));
   }
 
@@ -94,11 +94,13 @@ export class ServedLog implements BinaryLog {
 
   async purge(until: { readonly file: string } | { readonly beforeMs: number }): Promise<void> {
     const { files, catchUp } = this.#options;
-    await catchUp();
+    const number = 'file' in until ? (logNumber(until.file, files.name) ?? 0) : 0;
+    // Catching up only adds files, and a log that cannot be written needs the purge most.
+    if (files.endOf(number) === undefined)
+      await catchUp().catch((error: unknown) => (isStalledLogError(error) ? undefined : Promise.reject(error)));
     if (!('file' in until)) return files.purgeBefore(until.beforeMs);
-    const found = files.files.find((file) => file.number === logNumber(until.file, files.name));
-    if (found === undefined) throw sqlErrors.unknownTargetBinlog();
-    return files.purge(found.number);
+    if (files.endOf(number) === undefined) throw sqlErrors.unknownTargetBinlog();
+    return files.purge(number);
   }
 
   async dump(request: DumpRequest, client: DumpClient): Promise<void> {

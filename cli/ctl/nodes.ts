@@ -28,7 +28,7 @@ async function requireAnotherBinlogNode(links: StorageAccess, removed: string): 
   const results = await Promise.allSettled(
     addresses.map((address) =>
       callOnce({ ...links, address }, binlogpb.BinaryLogDefinition, (log) =>
-        log.files({ log: '' }, { timeoutMs: TIMEOUT_MS }),
+        log.files({ log: '', mayLag: false }, { timeoutMs: TIMEOUT_MS }),
       ),
     ),
   );

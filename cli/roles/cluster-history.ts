@@ -114,7 +114,7 @@ export class ClusterHistory implements HistorySource {
     for (const [address, version] of await nodeVersions(storage)) {
       if (hasFeature(version, 'history-forks')) continue;
       const isRunning = await callOnce({ ...this.#cluster, address }, binlogpb.BinaryLogDefinition, (log) =>
-        log.files({ log: '' }, { timeoutMs: PROBE_TIMEOUT_MS }),
+        log.files({ log: '', mayLag: false }, { timeoutMs: PROBE_TIMEOUT_MS }),
       ).then(
         () => true,
         (error: unknown) => rpcErrorOf(error).code !== 'unavailable',

@@ -95,10 +95,14 @@ export interface BinaryLog {
    * that matches a snapshot at that timestamp. `log` names an additional binlog stream.
    */
   status(at?: Ts, log?: string): Promise<LogStatus>;
-  files(log?: string): Promise<readonly LogFile[]>;
+  /** With `mayLag`, the list does not wait for the binlog to catch up. */
+  files(log?: string, options?: { readonly mayLag: boolean }): Promise<readonly LogFile[]>;
   /** Throws error 1220 for an invalid file or position. */
   events(from: { readonly file?: string; readonly position?: number }): AsyncIterable<ShowBinlogEventsRow>;
-  /** Purges the files before a given file (error 1373 if it does not exist), or those last written before a time. */
+  /**
+   * Purges the files before a given file (error 1373 if it does not exist), or those last written before a time. It also
+   * works on a full disk.
+   */
   purge(until: { readonly file: string } | { readonly beforeMs: number }): Promise<void>;
   /** Resolves when a non-blocking dump has sent everything, or the client has disconnected. Throws error 1236. */
   dump(request: DumpRequest, client: DumpClient): Promise<void>;
@@ -108,6 +112,8 @@ export interface BinaryLog {
 export const BINLOG_HISTORY_LOST = 'history that the binlog needs was garbage collected';
 /** Part of the message of error 1598 from a binlog node that does not serve its files, because they may be wrong. */
 export const BINLOG_DIFFERS = 'differs between the binlog nodes';
+/** Part of the message of error 1598 from a binlog that knows at once that it cannot catch up. */
+export const BINLOG_UNWRITABLE = 'cannot be written, because its disk is full or does not respond';
 /** Part of the message of error 1236 for a wrong `DumpRequest.prefixChecksum`. */
 export const BINLOG_PREFIX_DIFFERS = 'differs from the copy that the client has read';
 /** Part of the message of error 1598 while the change feed does not advance. The cause follows it. */

@@ -109,3 +109,19 @@ test('a new binlog node copies the MariaDB binlog and the parallel streams from 
     await server.close();
   }
 });
+
+test('a new binlog node copies the files if the change feed does not know that history was collected', async () => {
+  const server = await openLoggedServer();
+  const { binlog, directory } = server;
+  try {
+    await server.log(['CREATE DATABASE d', 'CREATE TABLE d.t (id INT PRIMARY KEY, v INT)']);
+    await server.log(['INSERT INTO d.t VALUES (1, 0), (2, 0)', 'UPDATE d.t SET v = 1', 'DELETE FROM d.t WHERE id = 2']);
+    await server.collectGarbage();
+    const node = await server.openNode('other', { log: binlog, areExpected: () => Promise.resolve(true) });
+    await node.status().finally(() => node.close());
+    await binlog.close();
+    assert.deepEqual(await filesIn(join(directory, 'other')), await filesIn(join(directory, 'log')));
+  } finally {
+    await server.close();
+  }
+});

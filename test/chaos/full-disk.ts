@@ -19,6 +19,7 @@ const { values: flags } = parseArgs({ options: { 'size-mb': { type: 'string', de
 const DISK_FULL = 1021;
 const ROW_BYTES = 60_000;
 const RECOVERY_LIMIT_MS = 30_000;
+const PROMPT_MS = 3000;
 
 interface MysqlError extends Error {
   readonly errno?: number;
@@ -115,6 +116,55 @@ async function startWhereOthersTookAll(directory: string): Promise<void> {
   await rm(dataDirectory, { recursive: true });
 }
 
+/** Returns the rows of a statement, or undefined if it fails or does not answer at once. */
+async function promptRows(connection: Connection, sql: string): Promise<RowDataPacket[] | undefined> {
+  const beganMs = performance.now();
+  const result = await connection.query<RowDataPacket[]>(sql).catch((error: unknown) => console.log(String(error)));
+  return performance.now() - beganMs < PROMPT_MS ? result?.[0] : undefined;
+}
+
+/** Tests the diagnosis and the remedy on a replica whose disk others fill while its source goes on writing. */
+async function replicateOntoFullDisk(directory: string): Promise<void> {
+  const dataDirectory = join(directory, 'replica');
+  const [source, server] = [await startServer(), await startServer({ dataDirectory })];
+  const [writer, connection] = [await createConnection(source.url), await createConnection(server.url)];
+  const until = async (sql: string, holds: (row: RowDataPacket) => boolean): Promise<boolean> => {
+    for (const endMs = performance.now() + RECOVERY_LIMIT_MS; performance.now() < endMs; await delay(200))
+      if ((await promptRows(connection, sql))?.some(holds) === true) return true;
+    return false;
+  };
+  const hasRows = (count: number): Promise<boolean> =>
+    until('SELECT COUNT(*) AS n FROM full_disk.t', (row) => row['n'] === count);
+  const write = (): Promise<unknown> => writer.query("INSERT INTO full_disk.t VALUES (REPEAT('x', 3000000))");
+  try {
+    await writer.query('CREATE DATABASE full_disk');
+    await writer.query('CREATE TABLE full_disk.t (data LONGBLOB)');
+    await write();
+    await connection.query(`CHANGE REPLICATION SOURCE TO SOURCE_HOST = '${source.host}',
+      SOURCE_PORT = ${source.sqlPort}, SOURCE_USER = 'root', SOURCE_AUTO_POSITION = 1`);
+    await connection.query('START REPLICA');
+    await until('SHOW REPLICA STATUS', (row) => String(row['Executed_Gtid_Set']).includes(':1-3'));
+    for (let row = 0; row < 8; row++) await takeRest(directory).then(write);
+    const hasCause = await until('SHOW REPLICA STATUS', (row) => /disk/i.test(row['Last_IO_Error']));
+    check('SHOW REPLICA STATUS has the cause in Last_IO_Error', hasCause);
+    await takeRest(directory);
+    check('FLUSH BINARY LOGS answers at once', (await promptRows(connection, 'FLUSH BINARY LOGS')) !== undefined);
+    const [status] = (await promptRows(connection, 'SHOW MASTER STATUS')) ?? [];
+    check('SHOW MASTER STATUS answers at once', status?.['File'] === 'binlog.000002');
+    await takeRest(directory);
+    const purged = await promptRows(connection, "PURGE BINARY LOGS TO 'binlog.000002'");
+    check('PURGE BINARY LOGS answers at once without a byte free', purged !== undefined);
+    const { bavail, bsize } = await statfs(directory);
+    check('the purge frees the space of the file', bavail * bsize > 1_000_000);
+    await rm(join(directory, 'rest'));
+    check('the replica catches up once there is room', await hasRows(9));
+  } finally {
+    for (const each of [writer, connection]) each.destroy();
+    await Promise.all([source.stop(), server.kill()]);
+  }
+  await rm(dataDirectory, { recursive: true });
+}
+
 async function main(): Promise<number> {
   const directory = await mkdtemp(join(tmpdir(), 'shoal-full-disk-'));
   if (!mount(directory)) {
@@ -125,6 +175,7 @@ async function main(): Promise<number> {
   const ballast = join(directory, 'ballast');
   try {
     await startWhereOthersTookAll(directory);
+    await replicateOntoFullDisk(directory);
     const { bavail, bsize } = await statfs(directory);
     await writeFile(ballast, Buffer.alloc(Math.floor((bavail * bsize) / 4)));
     const dataDirectory = join(directory, 'data');

@@ -78,6 +78,10 @@ export function isPrewriteRecordOf(record: Uint8Array, high: number, low: number
   return isPrewrite && readUint32(record, 2) === high && readUint32(record, 6) === low;
 }
 
+export function isPutLockRecord(record: Uint8Array): boolean {
+  return KINDS[record[0]!] === 'put';
+}
+
 /** Returns whether a prewrite lock belongs to a large transaction that is not pipelined. */
 export function isLargeTransactionRecord(record: Uint8Array): boolean {
   return readUint32(record, 30) > LARGE_TRANSACTION_LOCKS && readUint32(record, 34) === 0;

@@ -3,16 +3,22 @@
  * size of the entry. `flow-control.ts` adds the limits on load.
  */
 
+import { NO_TS } from '../../base/index.ts';
 import type { Region } from '../../pd/index.ts';
-import type { KvEngine, KvEngineState } from '../kv/kv-engine.ts';
+import type { KvEngine, KvEngineState, WriteOperation } from '../kv/kv-engine.ts';
+import { LOCK_FAMILY, STATUS_FAMILY } from '../mvcc/keys.ts';
+import { isPutLockRecord } from '../mvcc/lock.ts';
+import { decodeStatus, isPut } from '../mvcc/version.ts';
 import type { RegionCommand } from './command-codec.ts';
 import type { FlowControl, ProposalLoad, ProposalRejection } from './flow-control.ts';
 import { MAX_LARGE_ENTRY_BYTES, TICK_MS } from './limits.ts';
 import type { RaftLog } from './log/raft-log.ts';
 import type { StoreHealth } from './store-health.ts';
 
-/** Matches the engine keys of the catalog, which are all that DROP changes. */
-const CATALOG_KEY_PATTERN = /^[a-z]m/;
+/** Matches the engine keys of metadata, which are all that DROP changes. */
+const METADATA_KEY_PATTERN = /^[a-z]m/;
+/** The prefix of the segments of relay logs, which hold a source's rows among the metadata. */
+export const RELAY_DATA_PREFIX = 'mshoal:replica:relay:data:';
 
 /**
  * Returns whether a command may free space, and so is accepted on a full disk if it fits into the log. An engine that
@@ -20,7 +26,28 @@ const CATALOG_KEY_PATTERN = /^[a-z]m/;
  */
 function freesSpace(command: RegionCommand, engine: KvEngineState): boolean {
   if (command.kind === 'destroy-range') return engine === 'open';
-  return command.kind === 'write' && command.operations.every(({ key }) => CATALOG_KEY_PATTERN.test(key));
+  if (command.kind !== 'write') return false;
+  const { operations } = command;
+  return (
+    isRollback(operations) ||
+    operations.every((operation) => METADATA_KEY_PATTERN.test(operation.key) && !addsRelayData(operation))
+  );
+}
+
+function addsRelayData(operation: WriteOperation): boolean {
+  if (operation.kind === 'delete' || !operation.key.startsWith(RELAY_DATA_PREFIX, 1)) return false;
+  if (operation.kind === 'run') return true;
+  return operation.key.startsWith(LOCK_FAMILY) ? isPutLockRecord(operation.value) : isPut(operation.value);
+}
+
+/** The locks of a transaction that has failed on a full disk would otherwise block readers and the change feed. */
+function isRollback(operations: readonly WriteOperation[]): boolean {
+  const removesLock = ({ kind, key }: WriteOperation): boolean => kind === 'delete' && key.startsWith(LOCK_FAMILY);
+  const marksRollback = (operation: WriteOperation): boolean =>
+    operation.kind === 'put' &&
+    operation.key.startsWith(STATUS_FAMILY) &&
+    decodeStatus(operation.value).commitTs === NO_TS;
+  return operations.some(removesLock) && (operations.some(marksRollback) || operations.every(removesLock));
 }
 
 export const DAMAGED_ENGINE_MESSAGE = 'an SSTable of the engine is damaged; the log says which';

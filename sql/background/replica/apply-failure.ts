@@ -1,5 +1,6 @@
 /** Classifies the errors of an applier, and words them for SHOW REPLICA STATUS. */
 
+import { messageOf, reportIfBug } from '../../../base/index.ts';
 import { SqlError, sqlErrors } from '../../../engine/index.ts';
 import { textForLogs } from '../../../parser/index.ts';
 import { TransactionError } from '../../../tikv-lite/index.ts';
@@ -27,7 +28,9 @@ export function isTransient(error: SqlError): boolean {
 export function sqlErrorOf(error: unknown): SqlError {
   if (error instanceof ApplyFailure) return error.reason;
   if (error instanceof TransactionError) return transactionFailure(error, true).error;
-  return error instanceof SqlError ? error : sqlErrors.unreadableSourceEvent((error as Error).message);
+  if (error instanceof SqlError) return error;
+  reportIfBug(error);
+  return sqlErrors.unreadableSourceEvent(messageOf(error));
 }
 
 export class ApplyFailure extends Error {

@@ -38,13 +38,13 @@ export async function purgeBinaryLogs(
   source: Buffer,
 ): Promise<void> {
   const { binlog } = session.server;
-  if (binlog === undefined || (await binlog.status()).file === '') return;
+  if (binlog === undefined) return;
   if (to !== undefined) await binlog.purge({ file: to });
   if (before !== undefined) {
     const time = source.toString('utf8', before.start, before.end);
     const { value } = await session.statements.evaluate(`UNIX_TIMESTAMP(CAST((${time}) AS DATETIME(6)))`);
     await binlog.purge({ beforeMs: Number(value ?? 0) * 1000 });
-    const [active, ...others] = await binlog.files();
+    const [active, ...others] = await binlog.files('', { mayLag: true });
     if (active !== undefined && others.length === 0) {
       addWarning(session, sqlErrors.warnPurgeLogIsActive(`./${active.name}`));
     }

@@ -65,7 +65,7 @@ test('a slow reader gets the messages that arrived before the end of the stream'
   let count = 0;
   for await (const _ of messagesOf(client.dump(binlogpb.DumpRequest.create()))) {
     // The response follows the stream's status on the same connection.
-    await client.files({ log: '' }, SOON);
+    await client.files({ log: '', mayLag: false }, SOON);
     count++;
   }
   assert.equal(count, 10);

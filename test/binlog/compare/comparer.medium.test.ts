@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { EventEmitter, once } from 'node:events';
-import { readdir, readFile, writeFile } from 'node:fs/promises';
+import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { type Disk, pause, realEnv } from '../../../base/index.ts';
@@ -61,8 +61,21 @@ async function openCluster(t: TestContext, kinds: string, { setup = [] as string
     nodes: nodes as [ServedNode, ServedNode, ServedNode],
     run,
     statesOf,
+    plant: async () => {
+      isPlanting = true;
+      await run("INSERT INTO d.t VALUES (8, 'planted')");
+      isPlanting = false;
+    },
     states: async () => statesOf(await checkBinlogs(cluster.ctl)),
     only: ({ address }: ServedNode) => cluster.client({ isUsable: (one) => one === address, isPassive: true }),
+    /** Restarts nodes with files that are not known to have been written as the commits happened. */
+    unconfirm: async (...indexes: readonly number[]) => {
+      for (const i of indexes) {
+        await nodes[i]!.stop();
+        await rm(join(directory, `node${i}`, 'confirmed'));
+        await nodes[i]!.start();
+      }
+    },
     firstFile: (folder: string) => readFile(join(directory, folder, 'binlog.000001')),
   };
 }
@@ -119,6 +132,68 @@ test('the operator can choose a copy that the majority has outvoted', async (t) 
   for (const folder of ['node1', 'node2']) assert.ok((await cluster.firstFile(folder)).includes('planted'));
   for (const node of cluster.nodes) await cluster.only(node).status();
 });
+
+test('rebuilt copies are never served against the original, and do not outvote it', async (t) => {
+  const cluster = await openCluster(t, 'rww');
+  const [original, rebuilt] = cluster.nodes;
+  await cluster.unconfirm(1, 2);
+  await assert.rejects(cluster.only(rebuilt).status(), DIFFERS);
+  assert.ok(rebuilt.comparer.isWithholding);
+  assert.deepEqual(await cluster.states(), ['majority', 'outvoted', 'outvoted']);
+  await original.stop();
+  assert.deepEqual(await cluster.states(), ['failed', 'outvoted', 'outvoted']);
+  await original.start();
+  assert.deepEqual(cluster.statesOf(await rebuildBinlogs(cluster.ctl, undefined)), Array(3).fill('identical'));
+  for (const folder of ['node0', 'node1', 'node2']) assert.ok((await cluster.firstFile(folder)).includes('planted'));
+  for (const { node } of cluster.nodes) assert.ok(node.openLogs[0]?.isConfirmed);
+});
+
+test('the majority among copies of unknown origin decides nothing, even if an earlier release has let it', async (t) => {
+  const cluster = await openCluster(t, 'rww');
+  assert.deepEqual(await cluster.states(), ['outvoted', 'majority', 'majority']);
+  for (const node of cluster.nodes) await node.stop();
+  await cluster.unconfirm(0, 1, 2);
+  await cluster.states();
+  assert.deepEqual(await cluster.states(), ['tied', 'tied', 'tied']);
+  await assert.rejects(rebuildBinlogs(cluster.ctl, undefined), /no majority .* --from/);
+  const rebuilt = await rebuildBinlogs(cluster.ctl, cluster.nodes[0].address);
+  assert.deepEqual(cluster.statesOf(rebuilt), Array(3).fill('identical'));
+});
+
+test('copies of unknown origin get a vote once all nodes have been found equal', async (t) => {
+  const cluster = await openCluster(t, 'rrr');
+  const confirmed = (): readonly unknown[] => cluster.nodes.map(({ node }) => node.openLogs[0]?.isConfirmed);
+  await cluster.unconfirm(0, 1, 2);
+  await cluster.nodes[2].stop();
+  await cluster.states();
+  assert.deepEqual(confirmed(), [false, false, undefined]);
+  await cluster.nodes[2].start();
+  await cluster.run();
+  await cluster.states();
+  assert.deepEqual(confirmed(), [true, true, true]);
+});
+
+for (const kinds of ['rr', 'rw']) {
+  test(`a dump with a checksum fails over only to an equal copy: ${kinds}`, async (t) => {
+    const cluster = await openCluster(t, kinds);
+    await cluster.run('RESET MASTER');
+    await cluster.plant();
+    const [first] = cluster.nodes;
+    const client = new CollectingClient();
+    const has = (text: string): boolean => Buffer.concat(client.events).includes(text);
+    const request = { ...REQUEST, file: 'binlog.000001', waits: true, prefixChecksum: 0 };
+    const followed = cluster.client({ ownAddress: first.address }).dump(request, client);
+    const ended =
+      kinds === 'rr' ? followed : assert.rejects(followed, { errno: 1236, message: /differs from the copy/ });
+    while (!has('planted')) await pause(realEnv.timers, 5);
+    await first.stop();
+    await cluster.server.sql.query("INSERT INTO d.t VALUES (9, 'after the failover')");
+    while (kinds === 'rr' && !has('after the failover')) await pause(realEnv.timers, 5);
+    if (kinds === 'rr') client.leave();
+    await ended;
+    assert.equal(has('after the failover'), kinds === 'rr');
+  });
+}
 
 test('two nodes that disagree both stop, until a third one decides or the operator chooses', async (t) => {
   const cluster = await openCluster(t, 'rwr');

@@ -1,8 +1,12 @@
 /** Tests a binlog node whose disk is full while the cluster goes on committing. */
 
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { join } from 'node:path';
+import { type TestContext, test } from 'node:test';
 import { type Disk, DiskError, pause, realEnv } from '../../../base/index.ts';
+import { readCheckpoint } from '../../../binlog/files/checkpoint.ts';
+import { openSql } from '../../../sql/index.ts';
+import { SqlHarness } from '../../sql/support/sql-harness.ts';
 import { CollectingClient, REQUEST } from '../serve/collecting-client.ts';
 import { openServedNodes } from './served-nodes.ts';
 
@@ -21,6 +25,39 @@ class ClientUntil extends CollectingClient {
   }
 }
 
+function diskThatIsFull(isFull: () => boolean): Disk {
+  const open: Disk['open'] = async (path, options) => {
+    const file = await realEnv.disk.open(path, options);
+    const write = file.write.bind(file);
+    file.write = (...args) => (isFull() ? Promise.reject(new DiskError('ENOSPC', 'no space left')) : write(...args));
+    return file;
+  };
+  return Object.assign(Object.create(realEnv.disk), { open });
+}
+
+/** Opens a gateway and a node. `fill` stalls that node in its second file. */
+async function openWithFullNode(t: TestContext) {
+  const nodes = await openServedNodes();
+  const { server } = nodes;
+  let isFull = false;
+  const { node: full } = await nodes.add('full', { disk: diskThatIsFull(() => isFull) });
+  const { storage } = server.sql.session.session.server;
+  const options = { env: realEnv, storage, version: '0.1.0', systemTimeZone: 'UTC', variables: {} };
+  const sql = SqlHarness.over(await openSql({ ...options, binlog: nodes.client() }));
+  t.after(() => sql.close().then(nodes.close));
+  const fill = async (): Promise<void> => {
+    await server.log(['CREATE DATABASE d', 'CREATE TABLE d.t (s MEDIUMTEXT)', 'FLUSH BINARY LOGS']);
+    await sql.query('SHOW MASTER STATUS');
+    await full.status();
+    while ((await readCheckpoint(realEnv.disk, join(server.directory, 'full')))?.file !== 2)
+      await pause(realEnv.timers, 20);
+    isFull = true;
+    for (let row = 0; row < 10; row++) await server.sql.query("INSERT INTO d.t VALUES (REPEAT('.', 1000000))");
+    await assert.rejects(full.status(), { errno: 1598 });
+  };
+  return { cluster: { ...nodes, full }, sql, fill };
+}
+
 test('a gateway leaves its own node when that cannot write, and a dump of that node ends', {
   timeout: 50_000,
 }, async (t) => {
@@ -28,13 +65,7 @@ test('a gateway leaves its own node when that cannot write, and a dump of that n
   t.after(cluster.close);
   const { server } = cluster;
   let isFull = false;
-  const open: Disk['open'] = async (path, options) => {
-    const file = await realEnv.disk.open(path, options);
-    const write = file.write.bind(file);
-    file.write = (...args) => (isFull ? Promise.reject(new DiskError('ENOSPC', 'no space left')) : write(...args));
-    return file;
-  };
-  const disk: Disk = Object.assign(Object.create(realEnv.disk), { open });
+  const disk = diskThatIsFull(() => isFull);
   await cluster.add('other');
   const { node: own, address: ownAddress } = await cluster.add('own', { disk });
   const log = cluster.client({ ownAddress });
@@ -55,6 +86,34 @@ test('a gateway leaves its own node when that cannot write, and a dump of that n
   isFull = false;
   while (own.written.position < server.binlog.written.position) await pause(realEnv.timers, 20);
   assert.equal((await own.status()).position, server.binlog.written.position);
+});
+
+test('the only node of a cluster reports its position and its files when it cannot write', async (t) => {
+  const { cluster, sql, fill } = await openWithFullNode(t);
+  await fill();
+  const reached = cluster.full.written;
+  const { rows } = await sql.query('SHOW MASTER STATUS');
+  assert.equal(rows[0]?.[0], reached.file);
+  assert.match(String((await sql.query('SHOW WARNINGS')).rows), /disk is full/);
+  assert.deepEqual(
+    (await sql.query('SHOW BINARY LOGS')).rows.map(([name]) => name),
+    ['binlog.000001', 'binlog.000002'],
+  );
+  await sql.query('START TRANSACTION WITH CONSISTENT SNAPSHOT');
+  await assert.rejects(sql.query('SHOW MASTER STATUS'), { errno: 1598 });
+});
+
+test('a purge reaches every node, also one that cannot write and lacks the named file', async (t) => {
+  const { cluster, sql, fill } = await openWithFullNode(t);
+  const { node: other } = await cluster.add('other');
+  await fill();
+  await sql.query('FLUSH BINARY LOGS');
+  await sql.query("PURGE BINARY LOGS TO 'binlog.000003'");
+  const names = [cluster.full, other].map(async (node) =>
+    (await node.files('', { mayLag: true })).map(({ name }) => name),
+  );
+  assert.deepEqual(await Promise.all(names), [['binlog.000002'], ['binlog.000003']]);
+  await assert.rejects(sql.query("PURGE BINARY LOGS TO 'binlog.000009'"), { errno: 1373 });
 });
 
 test('a gateway leaves its own node when writes to its disk fail', { timeout: 50_000 }, async (t) => {

@@ -99,6 +99,8 @@ export async function openLoggedServer({
     /** Opens another session, which the caller need not close. */
     session: (connectionId: number) => SqlHarness.over(layer, connectionId),
     forget: () => store.forget(),
+    /** Like `forget`, but PD does not learn of it. */
+    collectGarbage: async () => storage.collectGarbage(await storage.currentTs()),
     binlog,
     openNode,
     directory,

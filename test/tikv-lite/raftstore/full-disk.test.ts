@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { keyOf } from '../../../base/index.ts';
-import { openStore } from '../../../tikv-lite/index.ts';
+import { keyOf, NO_TS } from '../../../base/index.ts';
+import { changeKeys } from '../../../sql/metadata/metadata-transaction.ts';
+import { openStandaloneStore, openStorage, openStore, RELAY_DATA_PREFIX } from '../../../tikv-lite/index.ts';
 import { RegionError } from '../../../tikv-lite/raftstore/region-kv.ts';
 import { SimulatedWorld } from '../../simulation/env/index.ts';
 import { CrashableEngine } from '../kv/crashable-engine.ts';
@@ -145,4 +146,33 @@ test('after an I/O error on the Raft log, proposals fail with store-failed', asy
   await assert.rejects(world.settle(region.propose([put(keyOf('d2'), '2')])), isFailed);
   await assert.rejects(world.settle(region.propose([put(keyOf('d3'), '3')])), isFailed);
   assert.equal(Buffer.from(region.read().get(keyOf('d1')) ?? []).toString(), '1');
+});
+
+test('a full store takes metadata, rollbacks and deletions of relay logs, but neither rows nor relay logs', async () => {
+  const world = new SimulatedWorld(1);
+  const machine = world.machine('store');
+  const place = { directory: '/data', pdDirectory: '/pd', address: 'store:4000', segmentBytes: 1 << 18 };
+  const openEngine = async () => new FaultEngine(new CrashableEngine());
+  const { node, pd } = await world.settle(openStandaloneStore(machine, { ...place, openEngine }));
+  const { clock, timers, disk } = machine;
+  const storage = await world.settle(openStorage({ host: node.host, oracle: pd, clock, timers }));
+  const write = (key: string, text: string | undefined): Promise<void> =>
+    world.settle(changeKeys(storage, [{ key: keyOf(key), value: text === undefined ? text : Buffer.from(text) }]));
+  await write(`${RELAY_DATA_PREFIX}1`, 'events');
+  const [region] = node.host.regions;
+  const [key, startTs] = [keyOf('t1'), await world.settle(Promise.resolve(storage.currentTs()))];
+  const mutations = [{ op: 'put', key, value: Buffer.from('row') }] as const;
+  const unused = { forUpdateTs: NO_TS, minCommitTs: NO_TS, maxCommitTs: NO_TS, tryOnePc: false };
+  const prewrite = { ...unused, mutations, primary: key, startTs, lockTtlMs: 60_000, txnSize: 1 };
+  assert.equal((await world.settle(Promise.resolve(region!.prewrite(prewrite)))).kind, 'ok');
+  disk.capacityBytes = disk.usedBytes + (1 << 20);
+  await write('t2', 'starts the next check of the disk');
+  await world.run(2000);
+
+  await assert.rejects(write('t3', 'row'), { kind: 'disk-full' });
+  await assert.rejects(write(`${RELAY_DATA_PREFIX}2`, 'events'), { kind: 'disk-full' });
+  await write('mshoal:replica:channel:', 'settings');
+  await write(`${RELAY_DATA_PREFIX}1`, undefined);
+  await world.settle(Promise.resolve(region!.batchRollback({ keys: [key], startTs })));
+  assert.equal(await world.settle(Promise.resolve(storage.getLatest(key))), undefined);
 });

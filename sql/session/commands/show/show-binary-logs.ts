@@ -3,13 +3,15 @@
  * 8.0, the deprecated spellings return the old column names.
  */
 
-import { type Datum, fieldTypes, sqlErrors, withNullable } from '../../../../engine/index.ts';
+import { type Datum, fieldTypes, SqlError, sqlErrors, withNullable } from '../../../../engine/index.ts';
 import type { ShowLimit, ShowTarget } from '../../../../parser/index.ts';
-import type { BinaryLog } from '../../../statement/binary-log.ts';
+import { BINLOG_UNWRITABLE, type BinaryLog, type LogStatus } from '../../../statement/binary-log.ts';
 import type { ResultColumn } from '../../../statement/result.ts';
 import type { ResultDestination, Session, SessionWith } from '../../state/session.ts';
 import type { CommandResult } from '../command.ts';
 import { addWarning, batchOf, resultColumn, sendRows, textColumn } from '../rows.ts';
+
+type StatusSession = SessionWith<'binlog'>;
 
 const ROWS_PER_BATCH = 256;
 
@@ -62,16 +64,37 @@ export async function showReplicas(
   return { columns: COLUMNS[kind], rows };
 }
 
-export async function showBinlogStatus(session: SessionWith<'binlog'>): Promise<CommandResult> {
-  const status = await session.server.binlog?.status(session.transaction.mode.past?.ts);
+/** Returns the binlog's status. If its disk is full, that is the position which it has reached, with a warning. */
+async function statusForDiagnosis(session: Session, binlog: BinaryLog): Promise<LogStatus> {
+  try {
+    return await binlog.status();
+  } catch (error) {
+    if (!(error instanceof SqlError && error.message.includes(BINLOG_UNWRITABLE)) || binlog.written.file === '')
+      throw error;
+    addWarning(session, error);
+    return binlog.written;
+  }
+}
+
+/** A client that holds locks or a snapshot pairs the position with the rows that it reads, so it must be exact. */
+function needsExactPosition({ transaction, locks, server }: StatusSession): boolean {
+  return transaction.inTransaction || locks.hasTables || server.sharedPlanner.catalog.locks.serverLocks.isClosed;
+}
+
+export async function showBinlogStatus(session: StatusSession): Promise<CommandResult> {
+  const { binlog } = session.server;
+  const at = session.transaction.mode.past?.ts;
+  const isExact = at !== undefined || needsExactPosition(session);
+  const status = binlog && (await (isExact ? binlog.status(at) : statusForDiagnosis(session, binlog)));
   const rows = status?.file ? [[status.file, status.position, '', '', status.executed.toString()]] : [];
   return { columns: STATUS_COLUMNS, rows };
 }
 
 export async function showBinlogFiles(session: SessionWith<'binlog'>): Promise<CommandResult> {
   const { binlog } = session.server;
-  if (binlog === undefined || (await binlog.status()).file === '') throw sqlErrors.noBinaryLogging();
-  const files = await binlog.files();
+  if (binlog === undefined || (await statusForDiagnosis(session, binlog)).file === '')
+    throw sqlErrors.noBinaryLogging();
+  const files = await binlog.files('', { mayLag: true });
   const rows = files.map(({ name, bytes }) => [name, bytes, 'No']);
   return { columns: LOG_COLUMNS, rows };
 }

@@ -4,7 +4,7 @@
  */
 
 import { type Key, type KeyRange, keyOf, prefixRange } from '../../../../base/index.ts';
-import type { Reader, Storage, Transaction } from '../../../../tikv-lite/index.ts';
+import { RELAY_DATA_PREFIX, type Reader, type Storage, type Transaction } from '../../../../tikv-lite/index.ts';
 import { readRecord } from '../../../metadata/json-records.ts';
 import { inTransaction } from '../../../metadata/metadata-transaction.ts';
 import { firstPage } from '../../../metadata/range-scans.ts';
@@ -58,7 +58,7 @@ export function unappliedBytes(head: RelayHead | undefined, { relayOffset = 0 }:
 /** The numbers are the log's id, the offset at which the segment ends, and the part of the segment, or the first of these. */
 export function segmentKey(channel: string, ...numbers: readonly (string | number)[]): Key {
   return keyOf(
-    `${PREFIX}data:${channel}\0${numbers.map((each) => String(each).padStart(NUMBER_DIGITS, '0')).join('')}`,
+    `${RELAY_DATA_PREFIX}${channel}\0${numbers.map((each) => String(each).padStart(NUMBER_DIGITS, '0')).join('')}`,
   );
 }
 
