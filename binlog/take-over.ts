@@ -18,6 +18,7 @@ import { readCheckpoint, secondsOf, writeCheckpoint } from './files/checkpoint.t
 import type { LogFilesOptions } from './files/log-files.ts';
 import { logName, logNumber } from './files/log-names.ts';
 import { stateAtPosition } from './files/lost-checkpoint.ts';
+import { setFilesAside } from './files/rebuilt-files.ts';
 import { ignoreDamage } from './format/event-reader.ts';
 import { EVENT, isGtidEvent, MAGIC } from './format/event-types.ts';
 import { LogCopy } from './log-copy.ts';
@@ -77,7 +78,10 @@ async function firstMissingPosition(own: LocalBinlog, files: readonly LogFile[])
   const file = checkpoint && files.find(({ name }) => logNumber(name, own.name) === checkpoint.file);
   if (!isIncomplete && checkpoint?.startTs === startTs && file !== undefined && file.bytes >= checkpoint.position)
     return { file: file.name, position: checkpoint.position };
-  await disk.remove(directory);
+  // A longer copy differs from theirs, and may be the right one.
+  if (checkpoint?.startTs === startTs && file !== undefined && file.bytes < checkpoint.position)
+    await setFilesAside(own);
+  else await disk.remove(directory);
   await disk.makeDirectory(directory);
   return { file: files[0]?.name ?? logName(1, own.name), position: MAGIC.length };
 }

@@ -13,6 +13,16 @@ export function rebuildDirectoryOf(directory: string): string {
   return `${directory}-rebuilt`;
 }
 
+function replacedDirectoryOf(directory: string): string {
+  return `${directory}-replaced`;
+}
+
+/** Moves the log's directory to where an operator can still read it. */
+export async function setFilesAside({ disk, directory }: LogDirectory): Promise<void> {
+  await disk.remove(replacedDirectoryOf(directory));
+  await disk.rename(directory, replacedDirectoryOf(directory));
+}
+
 export async function isCopyComplete(disk: Disk, rebuildDirectory: string): Promise<boolean> {
   return (await readCheckpoint(disk, rebuildDirectory).catch(ignoreDamage)) !== undefined;
 }
@@ -22,13 +32,13 @@ export async function installRebuiltFiles(log: LogDirectory): Promise<void> {
   const { disk, directory, logger } = log;
   const rebuilt = rebuildDirectoryOf(directory);
   if (!(await isCopyComplete(disk, rebuilt))) return;
-  const replaced = `${directory}-replaced`;
   await disk.makeDirectory(directory);
-  if ((await fileNumbers(log)).length > 0) {
-    await disk.remove(replaced);
-    await disk.rename(directory, replaced);
-  } else await disk.remove(directory);
+  if ((await fileNumbers(log)).length > 0) await setFilesAside(log);
+  else await disk.remove(directory);
   await disk.rename(rebuilt, directory);
   await disk.syncDirectory(dirname(directory));
-  logger.warn({ directory: replaced }, 'rebuilt the binlog from another node; its former files can be deleted');
+  logger.warn(
+    { directory: replacedDirectoryOf(directory) },
+    'rebuilt the binlog from another node; its former files can be deleted',
+  );
 }

@@ -184,7 +184,8 @@ export class GarbageCollector implements GarbageCollection {
     if ((await this.safePoint()) >= safePoint || this.#isClosed) return 0;
     await this.#pause(authority.graceMs);
     if (this.#isClosed) return 0;
-    if ((await this.#resolveAllLocks(safePoint)) && (await this.#record(safePoint)))
+    if (!(await this.#resolveAllLocks(safePoint))) return 0;
+    if (this.#options === undefined || (await this.#record(safePoint)))
       await authority.pd.advanceGcSafePoint(safePoint);
     return 0;
   }

@@ -5,9 +5,9 @@
  */
 
 import { type Key, type KeyRange, keyOf, prefixRange } from '../../../base/index.ts';
-import type { Storage } from '../../../tikv-lite/index.ts';
-import { decodeRecord } from '../../metadata/json-records.ts';
-import { scanLatest } from '../../metadata/range-scans.ts';
+import type { Storage, Transaction } from '../../../tikv-lite/index.ts';
+import { decodeRecord, encodeRecord } from '../../metadata/json-records.ts';
+import { scanAll, scanLatest } from '../../metadata/range-scans.ts';
 import type { LogFile, LogPosition } from '../../statement/binary-log.ts';
 
 const PREFIX = 'mshoal:binlog:slot:';
@@ -24,6 +24,7 @@ const MAX_SLOT_NAME_LENGTH = 32;
  */
 const FILE_CONSUMED_AFTER_MS = 600_000;
 const LAST_SEEN_UPDATE_MS = 60_000;
+const FIRST_EVENT_POSITION = 4;
 
 export interface BinlogSlot extends LogPosition {
   /** The oldest file that is retained for the consumer. */
@@ -57,6 +58,14 @@ export function slotKey(name: string): Key {
 
 export function newSlot({ file, position }: LogPosition): BinlogSlot {
   return { file, position, keptFrom: file, seconds: 0, seenMs: 0 };
+}
+
+/** Moves all slots to the start of a new binlog, whose files their former positions would not retain. */
+export async function restartSlots(transaction: Transaction, firstFile: number): Promise<void> {
+  const file = `binlog.${String(firstFile).padStart(6, '0')}`;
+  for (const { key } of await scanAll(transaction, SLOT_KEY_RANGE))
+    transaction.put(key, encodeRecord(newSlot({ file, position: FIRST_EVENT_POSITION })));
+  if ((await transaction.get(BACKUP_SLOT_KEY)) !== undefined) transaction.put(BACKUP_SLOT_KEY, Buffer.from(file));
 }
 
 /** Advances a slot. Returns the same object if the change is not worth persisting. */

@@ -15,6 +15,7 @@ import {
   decodeBinlogSettings,
   encodeBinlogRecord,
 } from '../../schema/catalog/binlog-records.ts';
+import { restartSlots } from '../../schema/catalog/binlog-slots.ts';
 import { restartSecondaryBinlogs } from '../../schema/catalog/side-logs.ts';
 import {
   BINLOG_DIFFERS,
@@ -81,6 +82,7 @@ export async function resetBinaryLogs(session: SessionWith<'binlog' | 'gtidClaim
     const start: BinlogStart = { uuid: binlog.serverUuid, after, purged: 0, firstFile, settings };
     transaction.put(binlogStartKey, encodeBinlogRecord(start));
     if (settings !== undefined) transaction.put(binlogSettingsKey, encodeBinlogRecord(settings));
+    await restartSlots(transaction, firstFile);
   });
   storage.notices?.publish('settings');
   await waitForRestart(session, binlog).catch((error: unknown) => addWarning(session, requireStallError(error)));

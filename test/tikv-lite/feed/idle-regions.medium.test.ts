@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { keyOf, NEWEST_FEATURE_VERSION, SeededRandom, type StoreId } from '../../../base/index.ts';
+import { readRecordedSafePoint } from '../../../tikv-lite/client/recorded-safe-point.ts';
 import { MAX_UNBATCHED_REGIONS } from '../../../tikv-lite/feed/limits.ts';
 import { regionKeyOf } from '../../../tikv-lite/raftstore/region-keys.ts';
 import { StoreUnreachableError } from '../../../tikv-lite/txn/kv-service.ts';
@@ -78,6 +79,16 @@ for (const regions of [30, 120]) {
     assert.deepEqual([locked().length, wire.calls.get('scanLocks')], [0, 2]);
   });
 }
+
+test('periodic GC records its safe point in the store, which wakes only the region of the metadata', async () => {
+  const stores = await idleStores(30);
+  const { storage } = stores.client(stores.pd, { safePointTimes, gc: { intervalMs: 20_000, lifeMs: 11_000 } });
+  await stores.world.run(25_000);
+  assert.ok(awakeReplicas(stores) <= stores.cluster.nodes.length);
+  const { gcSafePoint } = await stores.world.settle(stores.pd.getGcState());
+  assert.ok(gcSafePoint > 0n);
+  assert.equal(await stores.world.settle(readRecordedSafePoint(storage)), gcSafePoint);
+});
 
 test('a store that is cut off reports no lock-free ranges above its safe ts, and resolves nothing', async () => {
   const stores = await idleStores(3);
