@@ -130,7 +130,7 @@ export const FEATURES = {
   'ordered-range-deletion': 31,
   /** Backups and restores are stored as jobs of the cluster. */
   'backup-jobs': 31,
-  /** Commits and repeated lock requests name the locks that their transaction holds, and fail if one was lost. */
+  /** Requests name the locks that their transaction holds, and fail if one was lost. XA PREPARE stores range locks. */
   'held-lock-checks': 31,
   /** Only confirmed copies of the binlog have a vote when binlog nodes differ. */
   'confirmed-binlogs': 31,

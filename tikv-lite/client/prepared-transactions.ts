@@ -25,6 +25,7 @@ import { lockingKeys, type Mutations } from './commit/mutations.ts';
 import { ttlWithPriority } from './commit-priority.ts';
 import { backOffOrThrow, keyFailure, throwIfFailed } from './failures.ts';
 import { MANAGED_LOCK_TTL_MS } from './heart-beats.ts';
+import { renewRangeLocks } from './locks/store-range-locks.ts';
 import { resolveLocksIn } from './resolve-regions.ts';
 import type { PreparedLocks, PreparedTransactions } from './storage.ts';
 
@@ -53,6 +54,19 @@ export async function lockedRanges({ timers }: ClientContext, mutations: Mutatio
     start: first.slice(0, MAX_RANGE_BOUND_BYTES) as Key,
     end: prefixRange(last.slice(0, MAX_RANGE_BOUND_BYTES) as Key).end,
   }));
+}
+
+/** Returns a few short ranges that cover the given ones, which are in key order. */
+export function coveringRanges(ranges: readonly KeyRange[]): readonly KeyRange[] {
+  const few = ranges.slice(0, MAX_LOCKED_RANGES);
+  return few.map(({ start, end: ownEnd }, at) => {
+    const end = at === few.length - 1 ? ranges.at(-1)!.end : ownEnd;
+    const isShort = end === undefined || end.length <= MAX_RANGE_BOUND_BYTES;
+    return {
+      start: start.slice(0, MAX_RANGE_BOUND_BYTES) as Key,
+      end: isShort ? end : prefixRange(end.slice(0, MAX_RANGE_BOUND_BYTES) as Key).end,
+    };
+  });
 }
 
 export class ClientPreparedTransactions implements PreparedTransactions {
@@ -92,8 +106,12 @@ export class ClientPreparedTransactions implements PreparedTransactions {
     throwIfFailed(await this.#withRegionOf(primary, (region) => region.batchRollback({ keys: [primary], startTs })));
   }
 
-  release({ startTs, ranges }: PreparedLocks, commitTs: Ts): Promise<void> {
-    return resolveLocksIn(this.#context, ranges, { startTs, commitTs });
+  keepAlive({ startTs, readRanges = [] }: PreparedLocks): Promise<void> {
+    return renewRangeLocks(this.#context, startTs, readRanges);
+  }
+
+  release({ startTs, ranges, readRanges = [] }: PreparedLocks, commitTs: Ts): Promise<void> {
+    return resolveLocksIn(this.#context, [...ranges, ...readRanges], { startTs, commitTs });
   }
 
   /** Returns the commit_ts, undefined while the primary is locked, or NO_TS if there is neither a lock nor a commit. */

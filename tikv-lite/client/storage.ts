@@ -119,6 +119,8 @@ export interface PreparedLocks {
   readonly keyCount: number;
   /** The ranges that contain all its locks. */
   readonly ranges: readonly KeyRange[];
+  /** The ranges that contain its shared and gap locks, if the stores keep those without its own client. */
+  readonly readRanges?: readonly KeyRange[] | undefined;
 }
 
 /** Finishes transactions after `Transaction.prepare`. Every call is idempotent, and throws TransactionError. */
@@ -130,6 +132,8 @@ export interface PreparedTransactions {
   commit(locks: PreparedLocks, lastWrite?: KvPair): Promise<Ts>;
   /** Rolls back the primary key, also if the prewrite is not complete. */
   rollBack(locks: PreparedLocks): Promise<void>;
+  /** Renews the locks in `readRanges`, which expire after 20 seconds otherwise. */
+  keepAlive(locks: PreparedLocks): Promise<void>;
   /** Resolves the remaining locks in the ranges, after `commit` or, with NO_TS, after `rollBack`. */
   release(locks: PreparedLocks, commitTs: Ts): Promise<void>;
 }

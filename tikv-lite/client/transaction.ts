@@ -24,6 +24,7 @@ import { keepAlive } from './heart-beats.ts';
 import { TransactionLocks } from './locks/transaction-locks.ts';
 import { Membuffer } from './membuffer.ts';
 import { writeOrderRecords } from './order-records.ts';
+import { coveringRanges } from './prepared-transactions.ts';
 import { SnapshotReader } from './snapshot.ts';
 import {
   type Checkpoint,
@@ -62,6 +63,8 @@ export class ClientTransaction extends UnionReader implements Transaction {
   #prefetchesLocks = false;
   #isFinished = false;
   #hasUnlockedInserts = false;
+  /** It is prepared with a record of its range locks, from which any process renews them and finally releases them. */
+  #hasRecordedRanges = false;
   #needsOrderRecords: boolean;
   readonly #checkInterrupted: (() => void) | undefined;
   #lastWriteSequence: StatementOrder = 0;
@@ -300,7 +303,7 @@ export class ClientTransaction extends UnionReader implements Transaction {
   #endWithoutWrites(): ValueOrPromise<void> {
     const mayHaveLost = this.#locks.keyLocks?.mayHaveLostLocks === true;
     if (!mayHaveLost && this.#locks.rangeLocks?.needsValidation !== true) return this.rollback();
-    return withCleanup(this.#locks.validate(mayHaveLost), () => this.rollback());
+    return withCleanup(this.#locks.validate({ withKeys: mayHaveLost }), () => this.rollback());
   }
 
   /** Releases the range locks in the background, and stops the heartbeats. */
@@ -316,11 +319,15 @@ export class ClientTransaction extends UnionReader implements Transaction {
     this.#isFinished = true;
     this.#release();
     try {
-      const committing = this.#buildCommitInput(record);
+      const held = this.#locks.rangeLocks?.rangesToPrepare;
+      const committing = this.#buildCommitInput((locks) => {
+        this.#hasRecordedRanges = held !== undefined;
+        return record(held === undefined ? locks : { ...locks, readRanges: coveringRanges(held) });
+      });
       await commitTransaction(committing);
       // A prepared transaction cannot fail any more, so its references and ranges are checked now.
       await committing.references?.validate();
-      await this.#locks.validate(false);
+      await this.#locks.validate({ prepares: this.#hasRecordedRanges });
     } catch (error) {
       this.#onTransactionEnded(NO_TS);
       throw error;
@@ -328,7 +335,8 @@ export class ClientTransaction extends UnionReader implements Transaction {
   }
 
   endPrepared(): void {
-    this.#onTransactionEnded(NO_TS);
+    if (this.#hasRecordedRanges) this.#context.heartBeats.delete(this);
+    else this.#onTransactionEnded(NO_TS);
     this.buffer.clear();
     this.#locks.keyLocks?.forget();
   }

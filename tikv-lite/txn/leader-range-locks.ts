@@ -233,7 +233,7 @@ export class LeaderRangeLocks {
     return holder;
   }
 
-  async check({ startTs, commitTs, reads, lockedKeys }: CheckRangesRequest): Promise<OkOrFailed> {
+  async check({ startTs, commitTs, reads, lockedKeys, prepares }: CheckRangesRequest): Promise<OkOrFailed> {
     const { kv, locks, rangeTable, concurrency, read } = this.#context;
     concurrency.maxTs.advance(commitTs);
     checkKeys(kv, lockedKeys);
@@ -241,7 +241,12 @@ export class LeaderRangeLocks {
     for (const { range } of reads) checkRange(kv, range);
     const lost = lockedKeys.find((key) => locks.get(key)?.startTs !== startTs) ?? rangeTable.firstLost(reads, startTs);
     const key = lost ?? (await this.#checks.firstChanged(reads, startTs));
-    return key === undefined ? { kind: 'ok' } : failedReply(lostLock(key));
+    if (key !== undefined) return failedReply(lostLock(key));
+    if (prepares !== true) return { kind: 'ok' };
+    const [holder, expired] = [rangeTable.holder(startTs), rangeTable.firstLost(reads, startTs)];
+    if (expired !== undefined) return failedReply(lostLock(expired));
+    if (holder !== undefined) await this.lifetime.prepare(holder);
+    return { kind: 'ok' };
   }
 
   /** The watch has locks of its own, because those of the transaction may have been lost or may expire meanwhile. */

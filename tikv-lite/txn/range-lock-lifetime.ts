@@ -3,18 +3,19 @@
  * through splits, merges and leader transfers.
  *
  * Before a leader transfer or a merge, the leader writes the locks to the Raft log, and the next leader loads them and
- * continues their expiry. A crash loses those that it has not written, and their transactions then fail to commit.
+ * continues their expiry. A crash loses those that it has not written, and their transactions then fail to commit. A
+ * prepared transaction cannot fail any more, so its locks are written when it is prepared.
  */
 
-import { type Key, type KeyRange, type KvPair, reportIfBug, type TimerHandle, type Ts } from '../../base/index.ts';
+import { type Key, type KeyRange, type KvPair, reportIfBug, type TimerHandle } from '../../base/index.ts';
 import { rangeAfterPage, rangeContains } from '../kv/key-tree.ts';
 import type { WriteOperation } from '../kv/kv-engine.ts';
 import { familyRange, RANGE_LOCK_FAMILY } from '../mvcc/keys.ts';
 import type { LeaderContext } from './leader-context.ts';
 import {
-  decodeLockIdleCounter,
+  decodeHolderState,
   decodeRangeLocks,
-  encodeLockIdleCounter,
+  encodeHolderState,
   encodeRangeLocks,
   type RangeLockRecord,
 } from './range-lock-records.ts';
@@ -60,18 +61,34 @@ export class RangeLockLifetime {
     await Promise.all(this.#context.rangeTable.holders().map((holder) => this.#rewriteRecords(holder)));
   }
 
+  /** Keeps the locks of a holder until its transaction is decided. */
+  prepare(holder: RangeLockHolder): Promise<void> {
+    holder.isPrepared = true;
+    this.renew(holder);
+    return this.#rewriteRecords(holder);
+  }
+
+  /** Deletes the former records last, so that a crash in between loses no lock. */
   async #rewriteRecords(holder: RangeLockHolder): Promise<void> {
-    const { startTs, locks, quietChecks, records } = holder;
+    const { startTs, locks, quietChecks, isPrepared, records } = holder;
     const intents = holder.intents.keys();
     const first = locks[0]?.range.start ?? intents[0];
     if (quietChecks === undefined || first === undefined) return;
-    const deleted = this.#deleteRecords(holder);
+    const former = [...this.#recordKeysInRegion(holder)];
     records.length = 0;
-    await Promise.all([
-      deleted,
+    holder.hasStaleRecords = false;
+    const written = [
       this.persist(holder, { locks, intents }),
-      this.#putRecord(holder, encodeLockIdleCounter(startTs, first, quietChecks, records.length)),
-    ]);
+      this.#putRecord(holder, encodeHolderState(startTs, first, { quietChecks, isPrepared }, records.length)),
+    ];
+    const unused = former.filter((key) => !records.includes(key));
+    try {
+      await Promise.all([...written, this.#delete(unused)]);
+    } catch (error) {
+      records.push(...unused);
+      holder.hasStaleRecords = true;
+      throw error;
+    }
   }
 
   async persist(holder: RangeLockHolder, { locks, intents }: Omit<RangeLockRecord, 'startTs'>): Promise<void> {
@@ -94,7 +111,9 @@ export class RangeLockLifetime {
       const page = await kv.read().scan(range, LOAD_PAGE_SIZE, false);
       for (const pair of page) {
         const holder = this.#loadRecord(pair);
-        const silence = Math.min(silences.get(holder) ?? Infinity, decodeLockIdleCounter(pair) ?? Infinity);
+        const state = decodeHolderState(pair);
+        holder.isPrepared ||= state?.isPrepared === true;
+        const silence = Math.min(silences.get(holder) ?? Infinity, state?.quietChecks ?? Infinity);
         if (silence !== Infinity) silences.set(holder, silence);
         holder.quietChecks = silences.get(holder) ?? 0;
         this.#scheduleExpiryCheck();
@@ -122,6 +141,7 @@ export class RangeLockLifetime {
       const holder = this.#context.rangeTable.inheritLocks(from, range);
       if (holder === undefined) continue;
       holder.records.push(...from.records);
+      holder.hasStaleRecords ||= from.records.length > 0;
       if (holder.quietChecks !== undefined) this.#scheduleExpiryCheck();
     }
   }
@@ -140,6 +160,8 @@ export class RangeLockLifetime {
       return copy;
     });
     this.inherit(copies, kv.regionRange);
+    if (copies.some(({ records }) => records.length > 0))
+      this.#context.timers.nextTurn(() => this.rewriteStaleRecords());
     return copies;
   }
 
@@ -154,8 +176,11 @@ export class RangeLockLifetime {
   }
 
   #deleteRecords(holder: RangeLockHolder): Promise<void> | undefined {
-    const operations = this.#recordKeysInRegion(holder).map((key): WriteOperation => ({ kind: 'delete', key }));
-    return operations.length === 0 ? undefined : this.#propose(operations);
+    return this.#delete(this.#recordKeysInRegion(holder));
+  }
+
+  #delete(keys: readonly Key[]): Promise<void> | undefined {
+    return keys.length === 0 ? undefined : this.#propose(keys.map((key): WriteOperation => ({ kind: 'delete', key })));
   }
 
   /** After a split, some records of a holder lie in another region. */
@@ -178,16 +203,21 @@ export class RangeLockLifetime {
     this.#nextCheck = undefined;
     for (const holder of this.#context.rangeTable.holders()) {
       if (holder.quietChecks === undefined) continue;
-      if (++holder.quietChecks > MAX_IDLE_CHECKS || this.#hasTransactionEnded(holder.startTs))
-        this.releaseInBackground(holder);
+      if (++holder.quietChecks > MAX_IDLE_CHECKS || this.#hasTransactionEnded(holder)) this.releaseInBackground(holder);
       else this.#scheduleExpiryCheck();
     }
+    this.rewriteStaleRecords();
+  }
+
+  /** Call it after a split or a merge. A failure is retried at the next expiry check. */
+  rewriteStaleRecords(): void {
+    if (!this.#context.lifecycle.isOpen) return;
+    for (const holder of this.#context.rangeTable.holders())
+      if (holder.hasStaleRecords) this.#rewriteRecords(holder).catch(reportIfBug);
   }
 
   /** A holder without locks is left when the records of a finished transaction were loaded. */
-  #hasTransactionEnded(startTs: Ts): boolean {
-    const { rangeTable, concurrency } = this.#context;
-    const holder = rangeTable.holder(startTs);
-    return (holder?.locks.length === 0 && holder.intents.length === 0) || concurrency.isAbandoned(startTs);
+  #hasTransactionEnded({ startTs, locks, intents, isPrepared }: RangeLockHolder): boolean {
+    return locks.length + intents.length === 0 || (!isPrepared && this.#context.concurrency.isAbandoned(startTs));
   }
 }

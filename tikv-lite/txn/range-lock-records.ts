@@ -4,10 +4,12 @@
  *   key:    g escape(first key) ~number ~start_ts
  *   value:  LOCKS(1) { kind(1) start [end] }*
  *           SILENCE(1) checks(1)
+ *           PREPARED(1) checks(1)
  *
  * The kind is the index of the lock's mode, or INTENT. Keys are length-prefixed, and an empty end means no end. The
  * number only keeps the records of one transaction apart. A silence record tells for how many expiry checks the client
- * has not been heard. Earlier versions read it as a record without locks.
+ * has not been heard. A prepared transaction has a PREPARED record in its place. Earlier versions read both as records
+ * without locks.
  */
 
 import { ByteReader, ByteWriter, type Key, type KvPair, type Ts } from '../../base/index.ts';
@@ -16,14 +18,20 @@ import { RANGE_LOCK_MODES, type RangeLock } from '../mvcc/range-lock.ts';
 
 const LOCKS_RECORD_TAG = 1;
 const IDLE_COUNTER_RECORD_TAG = 2;
+const PREPARED_RECORD_TAG = 3;
 /** The newest format of a record. */
-export const FORMAT = IDLE_COUNTER_RECORD_TAG;
+export const FORMAT = PREPARED_RECORD_TAG;
 const INTENT_MODE_BYTE = 0xff;
 
 export interface RangeLockRecord {
   readonly startTs: Ts;
   readonly locks: readonly RangeLock[];
   readonly intents: readonly Key[];
+}
+
+export interface HolderState {
+  readonly quietChecks: number;
+  readonly isPrepared: boolean;
 }
 
 /** The record must have a lock or an intent. */
@@ -43,16 +51,18 @@ export function encodeRangeLocks({ startTs, locks, intents }: RangeLockRecord, n
 }
 
 /** `key` must be one that the transaction holds in the region. */
-export function encodeLockIdleCounter(startTs: Ts, key: Key, quietChecks: number, number: number): KvPair {
-  return { key: rangeLockKey(key, number, startTs), value: Uint8Array.of(IDLE_COUNTER_RECORD_TAG, quietChecks) };
+export function encodeHolderState(startTs: Ts, key: Key, state: HolderState, number: number): KvPair {
+  const tag = state.isPrepared ? PREPARED_RECORD_TAG : IDLE_COUNTER_RECORD_TAG;
+  return { key: rangeLockKey(key, number, startTs), value: Uint8Array.of(tag, state.quietChecks) };
 }
 
-/** Returns the number of checks of a silence record, and undefined for any other record. */
-export function decodeLockIdleCounter({ value }: KvPair): number | undefined {
-  return value[0] === IDLE_COUNTER_RECORD_TAG ? value[1] : undefined;
+/** Returns undefined for a record of locks. */
+export function decodeHolderState({ value }: KvPair): HolderState | undefined {
+  const isPrepared = value[0] === PREPARED_RECORD_TAG;
+  return isPrepared || value[0] === IDLE_COUNTER_RECORD_TAG ? { quietChecks: value[1]!, isPrepared } : undefined;
 }
 
-/** A record of an unknown format has no locks. Their transaction then finds out at its commit whether that mattered. */
+/** A record of an unknown format has no locks. Their transaction then fails to commit. */
 export function decodeRangeLocks({ key, value }: KvPair): RangeLockRecord {
   const reader = new ByteReader(value);
   const locks: RangeLock[] = [];

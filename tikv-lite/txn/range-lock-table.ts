@@ -26,6 +26,10 @@ export class RangeLockHolder {
   readonly records: Key[] = [];
   /** The expiry checks since its client was last heard. Undefined for a client in this process, which cannot vanish. */
   quietChecks: number | undefined;
+  /** Its transaction is prepared, so it stays if its client is gone. Any client may send its heartbeats. */
+  isPrepared = false;
+  /** A split or a merge has changed its region, so its records may lack some of its locks or have those of another region. */
+  hasStaleRecords = false;
   /** Its locks no longer count, although some may still be in the table. */
   isReleased = false;
 
@@ -179,6 +183,7 @@ export class RangeLockTable {
     if (inside.length + intents.length === 0) return undefined;
     const holder = this.getOrCreateHolder(from.startTs);
     holder.quietChecks = from.quietChecks;
+    holder.isPrepared ||= from.isPrepared;
     for (const lock of inside) this.grant(holder, lock);
     for (const key of intents) holder.intents.add(key);
     return holder;

@@ -192,6 +192,7 @@ export class RegionLifecycle {
         this.#context.writes.garbage.forget();
         this.#context.writes.counts.forget();
         this.#areLocksLoaded = true;
+        this.#context.rangeLocks.lifetime.rewriteStaleRecords();
         this.#announceServing();
       },
       (error: unknown) => {

@@ -99,6 +99,8 @@ export interface CheckRangesRequest {
   readonly reads: readonly RangeRead[];
   /** Keys on which the transaction must still hold its pessimistic lock. */
   readonly lockedKeys: readonly Key[];
+  /** The transaction is being prepared. Its range locks then outlive its client and this leader, until it is decided. */
+  readonly prepares?: boolean | undefined;
 }
 
 export const MAX_RESERVED_KEYS = 256;

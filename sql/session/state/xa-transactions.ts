@@ -53,6 +53,8 @@ import {
 import { MAX_PREPARED_XA_TRANSACTIONS } from './limits.ts';
 
 const RECOVERY_INTERVAL_MS = 1000;
+/** How often the shared and gap locks of prepared transactions are renewed, since their own gateway may be gone. */
+const LOCK_RENEWAL_INTERVAL_MS = 5000;
 /** A transaction that has been prepared for this long is reported in the log, once. */
 const LONG_PREPARED_WARNING_SECONDS = 60;
 
@@ -104,6 +106,8 @@ export class XaTransactions {
   /** The ids of the overdue transactions that are in the log. */
   #loggedOverdueIds = new Set<string>();
   #isRecoveryFailing = false;
+  /** The monotonic time of the next renewal of locks. It is infinite during one. */
+  #nextRenewalMs = 0;
 
   constructor(options: XaTransactionsOptions) {
     this.#options = options;
@@ -371,6 +375,7 @@ export class XaTransactions {
     const records = await readXaRecords(storage, ts);
     this.#emptyAtChangeCount = records.length === 0 ? changes : -1;
     this.#reportPreparedTransactions(preparedRecords(records), ts);
+    this.#renewLocks(preparedRecords(records)).catch(reportIfBug);
     const ids = new Set(records.map(({ id }) => id));
     for (const [name, branch] of this.#branches) {
       const hasEnded = branch.preparedTs !== undefined && branch.preparedTs <= ts && !ids.has(branch.id);
@@ -387,6 +392,21 @@ export class XaTransactions {
     }
     if (failures.length > 0) throw failures[0];
     this.#isRecoveryFailing = false;
+  }
+
+  async #renewLocks(prepared: readonly XaRecord[]): Promise<void> {
+    const { env, storage } = this.#options;
+    if (prepared.length === 0 || env.clock.monotonicMs() < this.#nextRenewalMs) return;
+    this.#nextRenewalMs = Number.POSITIVE_INFINITY;
+    try {
+      await Promise.all(
+        prepared
+          .flatMap((record) => locksOf(record) ?? [])
+          .map(async (locks) => await storage.prepared?.keepAlive(locks)),
+      );
+    } finally {
+      this.#nextRenewalMs = env.clock.monotonicMs() + LOCK_RENEWAL_INTERVAL_MS;
+    }
   }
 
   #reportPreparedTransactions(prepared: readonly XaRecord[], now: Ts): void {

@@ -3,6 +3,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { StoreId } from '../../../base/index.ts';
+import { encodeIntHandle, recordKey } from '../../../engine/index.ts';
+import { StoreUnreachableError } from '../../../tikv-lite/txn/kv-service.ts';
 import { Stores } from '../../tikv-lite/client/stores.ts';
 import { openGateway, run } from './gateway-over-stores.ts';
 
@@ -16,12 +18,13 @@ const SETUP = [
   'INSERT INTO room VALUES (1, 1), (5, 1)',
 ];
 const LOST_LOCK = { errno: 1213 };
+const NOT_AVAILABLE = { errno: 3572 };
 
 async function open() {
   const stores = await Stores.open({ seed: 1, stores: 3 });
   const client = stores.client();
-  const { session, other } = await openGateway(stores, client, SETUP);
-  const query = async (sql: string, on = session) => (await stores.world.settle(run(on, sql))).resultRows.join(' ');
+  const { session } = await openGateway(stores, client, SETUP);
+  const query = async (sql: string) => (await stores.world.settle(run(session, sql))).resultRows.join(' ');
   const leaderId = async (): Promise<StoreId> => (await stores.leaderAt('t')).peer.storeId;
   const crash = async (): Promise<void> => {
     const storeId = await leaderId();
@@ -30,7 +33,7 @@ async function open() {
     await stores.start(storeId);
   };
   const transfer = async (): Promise<void> => stores.moveLeader('t', ((await leaderId()) % 3) + 1);
-  return { stores, wire: client.wire, other, query, crash, transfer };
+  return { stores, wire: client.wire, session, query, crash, transfer };
 }
 
 const LOCKING_STATEMENTS = [
@@ -76,3 +79,31 @@ test('XA PREPARE fails after a lock was lost', async () => {
   assert.equal(await query('XA RECOVER'), '');
   assert.equal(await query('SELECT * FROM note FOR UPDATE NOWAIT'), '');
 });
+
+for (const end of ['COMMIT', 'ROLLBACK'])
+  test(`a prepared transaction keeps its range locks through a split and crashes of leaders and its gateway, until XA ${end}`, async () => {
+    const { stores, wire, session, query, crash } = await open();
+    const { world } = stores;
+    const table = session.session.server.sharedPlanner.catalog.snapshot().table('d', 'room')!;
+    await query("XA START 'x'");
+    await query('SELECT * FROM room WHERE id BETWEEN 1 AND 5 FOR SHARE');
+    for (const sql of ['INSERT INTO note VALUES (1)', "XA END 'x'", "XA PREPARE 'x'"]) await query(sql);
+    // The stores hear nothing more of the transaction's own client.
+    world.machine('gateway').crash();
+    wire.beforeCall = (_, storeId) => {
+      throw new StoreUnreachableError(storeId, 'the gateway is gone', false);
+    };
+    await crash();
+    const { session: next } = await openGateway(stores, stores.client(), ['USE d'], { env: world.machine('next') });
+    const ask = (sql: string) => world.settle(run(next, sql));
+    const lockRow = (id: number) => ask(`SELECT * FROM room WHERE id = ${id} FOR UPDATE NOWAIT`);
+    await stores.split(recordKey(table.id, encodeIntHandle(3)));
+    await world.run(100);
+    for (const { storeId } of stores.cluster.nodes) stores.crash(storeId);
+    for (const { storeId } of stores.cluster.nodes) await stores.start(storeId);
+    await world.run(60_000);
+    for (const id of [1, 5]) await assert.rejects(lockRow(id), NOT_AVAILABLE);
+    await ask(`XA ${end} 'x'`);
+    for (const id of [1, 5]) await lockRow(id);
+    assert.equal((await ask('SELECT * FROM note')).resultRows.length, end === 'COMMIT' ? 1 : 0);
+  });

@@ -56,6 +56,7 @@ class GatedStorage implements Storage {
     return {
       commit: (locks, lastWrite) => Promise.resolve(this.currentTs()).then(() => prepared.commit(locks, lastWrite)),
       rollBack: (locks) => Promise.resolve(this.currentTs()).then(() => prepared.rollBack(locks)),
+      keepAlive: (locks) => prepared.keepAlive(locks),
       release: (locks, commitTs) => Promise.resolve(this.currentTs()).then(() => prepared.release(locks, commitTs)),
     };
   }

@@ -23,8 +23,11 @@ export interface RangeLocks
   readonly held: HeldRanges;
   /** The commit has to call `validate`, or to have its prewrites validate the ranges. */
   readonly needsValidation: boolean;
-  /** Throws TransactionError if a range lock was lost, or if another transaction has changed a range by `commitTs`. */
-  validate(commitTs: Ts): Promise<void>;
+  /**
+   * Throws TransactionError if a range lock was lost, or if another transaction has changed a range by `commitTs`. See
+   * `CheckRangesRequest` for `prepares`.
+   */
+  validate(commitTs: Ts, prepares?: boolean): Promise<void>;
   /** Throws TransactionError if the transaction has lost its pessimistic lock on one of these keys of a region. */
   validateKeyLocks(region: RegionService, keys: readonly Key[]): Promise<void>;
   /** Makes locking reads of other transactions wait for keys that were written without a lock. It may reorder `keys`. */
@@ -45,6 +48,8 @@ interface LocksInStores {
   setEarlyIntents(keys: readonly Key[]): void;
   /** Writes were undone or may never be made, so the commit may not reach every region that has an intent. */
   onWritesRolledBack(): void;
+  /** Ranges in key order that cover all locks, if the stores can keep those for a prepared transaction. */
+  readonly rangesToPrepare: readonly KeyRange[] | undefined;
   /** Renews the locks in every region. */
   keepAlive(): Promise<void>;
   /** Returns the ranges for the prewrites in `regions` to check, or undefined unless each of them can check them all. */

@@ -17,6 +17,7 @@ import {
   withTimeout,
 } from '../../../base/index.ts';
 import { endOf, isWithin, rangeContains } from '../../kv/key-tree.ts';
+import { RangeMap, rangeOfSegment } from '../../kv/range-map.ts';
 import type { Mutation } from '../../mvcc/commands/prewrite.ts';
 import {
   type AttachedIntents,
@@ -28,7 +29,7 @@ import {
 import type { RangeLockReply, RangeLockRequest, RegionService } from '../../txn/region-service.ts';
 import type { RangesScan } from '../../txn/scan-ranges.ts';
 import { MAX_CLEAN_UP_BACK_OFF_MS } from '../back-off.ts';
-import { newBackOff } from '../client-context.ts';
+import { type ClientContext, newBackOff } from '../client-context.ts';
 import { keyFailure, throwIfFailed } from '../failures.ts';
 import { forEachRangeBatch, forEachRangePart, splitAtRegion } from '../range-batches.ts';
 import { inParallel, PARALLEL_REGIONS } from '../region-groups.ts';
@@ -255,9 +256,14 @@ export class StoreRangeLocks implements RangeLocks {
   }
 
   keepAlive(): Promise<void> {
-    const { startTs } = this.#owner.transaction;
-    const request = { startTs, locks: NONE, intents: NONE, readTs: NO_TS, isInstant: false, expires: true };
-    return this.#forEachRequestedRegion((region) => region.lockRanges(request, 0));
+    return renewRangeLocks(this.#owner.context, this.#owner.transaction.startTs, [...this.#requestedRanges.values()]);
+  }
+
+  get rangesToPrepare(): readonly KeyRange[] | undefined {
+    if (this.held.size === 0 || !this.#checksHeldLocks) return undefined;
+    const ranges = new RangeMap<true>(() => true);
+    for (const range of this.#requestedRanges.values()) ranges.update(range, () => true);
+    return ranges.segments().map(rangeOfSegment);
   }
 
   // The commit.
@@ -271,7 +277,7 @@ export class StoreRangeLocks implements RangeLocks {
     return this.#checksHeldLocks ? this.held.reads() : this.held.mergedReadRanges();
   }
 
-  async validate(commitTs: Ts): Promise<void> {
+  async validate(commitTs: Ts, prepares = false): Promise<void> {
     const { context, transaction, waiter } = this.#owner;
     const { startTs } = transaction;
     const reads = this.#reads();
@@ -282,7 +288,7 @@ export class StoreRangeLocks implements RangeLocks {
       reads,
       newBackOff(context, undefined, waiter.checkInterrupted),
       async (region, batch) =>
-        throwIfFailed(await region.checkRanges({ startTs, commitTs, reads: batch, lockedKeys: [] })),
+        throwIfFailed(await region.checkRanges({ startTs, commitTs, reads: batch, lockedKeys: [], prepares })),
     );
   }
 
@@ -353,13 +359,26 @@ export class StoreRangeLocks implements RangeLocks {
     return true;
   }
 
-  async #forEachRequestedRegion(
+  #forEachRequestedRegion(
     step: (region: RegionService, range: KeyRange) => ValueOrPromise<unknown>,
     includes: (range: KeyRange) => boolean = () => true,
   ): Promise<void> {
-    const { context } = this.#owner;
-    await inParallel([...this.#requestedRanges.values()].filter(includes), PARALLEL_REGIONS, (range) =>
-      forEachRangePart(context, range, newBackOff(context, MAX_CLEAN_UP_BACK_OFF_MS), step).catch(reportIfBug),
-    );
+    return tryInEachRegion(this.#owner.context, [...this.#requestedRanges.values()].filter(includes), step);
   }
+}
+
+/** Sends a heartbeat for the range locks of a transaction to each region of the ranges. */
+export function renewRangeLocks(context: ClientContext, startTs: Ts, ranges: readonly KeyRange[]): Promise<void> {
+  const request = { startTs, locks: NONE, intents: NONE, readTs: NO_TS, isInstant: false, expires: true };
+  return tryInEachRegion(context, ranges, (region) => region.lockRanges(request, 0));
+}
+
+async function tryInEachRegion(
+  context: ClientContext,
+  ranges: readonly KeyRange[],
+  step: (region: RegionService, range: KeyRange) => ValueOrPromise<unknown>,
+): Promise<void> {
+  await inParallel(ranges, PARALLEL_REGIONS, (range) =>
+    forEachRangePart(context, range, newBackOff(context, MAX_CLEAN_UP_BACK_OFF_MS), step).catch(reportIfBug),
+  );
 }

@@ -164,7 +164,7 @@ export class TransactionLocks implements TransactionRangeLocks {
   }
 
   /** Throws TransactionError if a range lock was lost or, with `withKeys`, if a pessimistic lock was lost. */
-  async validate(withKeys: boolean): Promise<void> {
+  async validate({ withKeys = false, prepares = false }): Promise<void> {
     const { context, locked, waiter } = this;
     const ranges = this.openRangeLocks();
     if (withKeys && locked !== undefined) {
@@ -175,6 +175,6 @@ export class TransactionLocks implements TransactionRangeLocks {
         throw regionFailure(error);
       });
     }
-    if (ranges.needsValidation) await ranges.validate(await waiter.freshTs());
+    if (ranges.needsValidation) await ranges.validate(await waiter.freshTs(), prepares);
   }
 }

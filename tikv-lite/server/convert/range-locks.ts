@@ -87,6 +87,7 @@ export function checkRangesToProto(request: CheckRangesRequest): kvrpcpb.CheckRa
     commitVersion: request.commitTs,
     reads: request.reads.map(rangeReadToProto),
     lockedKeys: request.lockedKeys.map(keyToBytes),
+    prepares: request.prepares === true,
   };
 }
 
@@ -96,6 +97,7 @@ export function checkRangesFromProto(request: kvrpcpb.CheckRangesRequest): Check
     commitTs: request.commitVersion as Ts,
     reads: request.reads.map(rangeReadFromProto),
     lockedKeys: keysFromBytes(request.lockedKeys),
+    prepares: request.prepares,
   };
 }
 
