@@ -25,7 +25,7 @@ import { rethrowMappingJobLost } from '../../schema/catalog/job-recorder.ts';
 import { tableBeforeJob } from '../../schema/catalog/job-rollback.ts';
 import { rejectMergeTable } from '../../schema/catalog/merged-tables.ts';
 import { isSameTable } from '../../schema/catalog/meta-json.ts';
-import { beginTableCopy, endTableCopy } from '../../schema/catalog/unfinished-changes.ts';
+import { beginTableCopy, claimTableCopies } from '../../schema/catalog/unfinished-changes.ts';
 import { implicitPrimaryKey } from '../../schema/table/promoted-key.ts';
 import type { WrittenTable } from '../../schema/table/row-changer.ts';
 import { type RowValue, tableRules } from '../../schema/table/table-rules.ts';
@@ -391,7 +391,7 @@ async function alterByCopy(
     await changeSchema(context, async (schema) => {
       requireUnchanged(schema, before);
       replaceTable(context, schema, { database, before, after });
-      endTableCopy(schema, ...copyIds);
+      await claimTableCopies(schema, copyIds);
       mayBeSwapped = true;
       await carryOverIdCounters(context.catalog, schema, { before, after }, BigInt(rows), numbering.last);
       schema.discardTable(before);

@@ -8,6 +8,7 @@
 import { type KeyRange, PeriodicTask, reportIfBug, type TableId, type Timers } from '../../../base/index.ts';
 import { type TableInfo, tableRange } from '../../../engine/index.ts';
 import type { TableWait } from '../../coordination/locks/metadata-locks.ts';
+import { SchemaLeaseError } from '../../coordination/membership/registration.ts';
 import { decodeRecord, encodeRecord } from '../../metadata/json-records.ts';
 import { unfinishedCopyKey, unfinishedTableCopiesRange } from '../../metadata/meta-keys.ts';
 import { scanLatest } from '../../metadata/range-scans.ts';
@@ -35,9 +36,20 @@ export function beginTableCopy(schema: SchemaEdit, of: number, ids?: number[]): 
   return id;
 }
 
-/** Unregisters shadow tables that were swapped in or deleted. `ids` come from `beginTableCopy`. */
-export function endTableCopy(schema: SchemaEdit, ...ids: readonly number[]): void {
-  for (const id of ids) schema.transaction.delete(unfinishedCopyKey(id));
+/**
+ * Unregisters those of the shadow tables that are still registered, and returns their ids. Both the change that publishes
+ * a copy and the one that discards it call this, so only one of them gets the copy.
+ */
+async function endTableCopies({ transaction }: SchemaEdit, ids: readonly number[]): Promise<readonly number[]> {
+  const records = await transaction.batchGet(ids.map(unfinishedCopyKey));
+  for (const key of records.keys()) transaction.delete(key);
+  return ids.filter((id) => records.has(unfinishedCopyKey(id)));
+}
+
+/** Unregisters the shadow tables that a change publishes. `ids` come from `beginTableCopy`. Throws SchemaLeaseError. */
+export async function claimTableCopies(schema: SchemaEdit, ids: readonly number[]): Promise<void> {
+  if ((await endTableCopies(schema, ids)).length < ids.length)
+    throw new SchemaLeaseError('schema-changed', 'another gateway has discarded the rows of the new table');
 }
 
 const UNFINISHED_TABLES = new SchemaIndex(tablesOf, (table) => (hasUnfinishedIndex(table) ? [table.id] : []));
@@ -57,7 +69,7 @@ export class UnfinishedChanges {
 
   /**
    * Runs `fill`, which makes copies that belong to no existing table. It registers them under `owner`, an id without a
-   * table, whose lock shows that this process is alive. The copies that it has not ended when it returns are discarded.
+   * table, whose lock shows that this process is alive. The copies that it has not claimed when it returns are discarded.
    */
   async withNewCopies<T>(wait: TableWait, fill: (owner: number) => Promise<T>): Promise<T> {
     const owner = await this.#catalog.changeSchema((schema) => schema.reserveId());
@@ -95,11 +107,9 @@ export class UnfinishedChanges {
   async cleanUpTable(tableId: number): Promise<void> {
     if (!(await this.needsCleanup(tableId))) return;
     const copies = (await this.#readUnfinishedCopies()).filter((copy) => copy.of === tableId);
-    await this.#catalog.changeSchema((schema) => {
-      for (const { id } of copies) {
-        endTableCopy(schema, id);
-        schema.discardRange(tableRange(id));
-      }
+    const ids = copies.map(({ id }) => id);
+    await this.#catalog.changeSchema(async (schema) => {
+      for (const id of await endTableCopies(schema, ids)) schema.discardRange(rangeOf(id));
       dropUnfinishedIndexes(schema, tableId);
     });
   }
@@ -109,15 +119,10 @@ export class UnfinishedChanges {
    * has begun, it may have succeeded or may still arrive. Deleting their records settles that, because the swap does so too.
    */
   async abandonCopies(ids: readonly number[], { mayBeSwapped }: { readonly mayBeSwapped: boolean }): Promise<void> {
-    const rangeOf = (id: number): KeyRange => tableRange(id as TableId);
     // Where it is safe, the rows go first, because the change may have failed on a full disk.
     const areDestroyed = !mayBeSwapped && (await destroyImmediately(this.#catalog.storage, ids.map(rangeOf)));
     await this.#catalog.changeSchema(async (schema) => {
-      const records = await schema.transaction.batchGet(ids.map(unfinishedCopyKey));
-      for (const id of ids.filter((each) => records.has(unfinishedCopyKey(each)))) {
-        endTableCopy(schema, id);
-        if (!areDestroyed) schema.discardRange(rangeOf(id));
-      }
+      for (const id of await endTableCopies(schema, ids)) if (!areDestroyed) schema.discardRange(rangeOf(id));
     });
   }
 
@@ -135,6 +140,10 @@ export class UnfinishedChanges {
     this.#cleanupTask.close();
     await this.#cleanupTask.untilIdle();
   }
+}
+
+function rangeOf(id: number): KeyRange {
+  return tableRange(id as TableId);
 }
 
 function hasUnfinishedIndex(table: TableInfo): boolean {

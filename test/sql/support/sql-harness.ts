@@ -27,11 +27,11 @@ const variablesOfTests = { shoal_verify_plans: 1, ...(testsSpill ? SPILLING_VARI
 
 export class SqlHarness {
   readonly session: ClientSession;
-  readonly #layer: SqlLayer;
+  readonly layer: SqlLayer;
 
   private constructor(session: ClientSession, layer: SqlLayer) {
     this.session = session;
-    this.#layer = layer;
+    this.layer = layer;
   }
 
   /** `variables` sets server variables, such as `log_bin` for tests that read the change feed. */
@@ -61,7 +61,7 @@ export class SqlHarness {
   /** Ends the session and the catalog's background work. */
   async close(): Promise<void> {
     await this.session.close();
-    await this.#layer.close();
+    await this.layer.close();
   }
 
   /** With `SHOAL_TEST_PREPARED=1`, whatever can be prepared runs as a prepared statement. */

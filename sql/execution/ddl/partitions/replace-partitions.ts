@@ -25,7 +25,7 @@ import { RangesScanner, type Transaction } from '../../../../tikv-lite/index.ts'
 import { pagesOf } from '../../../metadata/range-scans.ts';
 import { NO_JOB, type SchemaEdit, TableIsChanging } from '../../../schema/catalog/catalog.ts';
 import { rethrowMappingJobLost } from '../../../schema/catalog/job-recorder.ts';
-import { beginTableCopy, endTableCopy } from '../../../schema/catalog/unfinished-changes.ts';
+import { beginTableCopy, claimTableCopies } from '../../../schema/catalog/unfinished-changes.ts';
 import { partitionFunction } from '../../../schema/partition/partition-function.ts';
 import { GlobalIndexEntries } from '../../../schema/table/global-entries.ts';
 import type { WrittenTable } from '../../../schema/table/row-changer.ts';
@@ -169,7 +169,7 @@ async function replaceWithWritersBlocked(context: DdlContext, change: PartitionC
     await exchange?.copyRows(target);
     await changeSchema(context, async (schema) => {
       await swap(schema, partitioning);
-      endTableCopy(schema, ...copyIds);
+      await claimTableCopies(schema, copyIds);
       mayBeSwapped = true;
     });
   } catch (error) {

@@ -36,18 +36,12 @@ import type { Catalog, SchemaEdit } from '../../../schema/catalog/catalog.ts';
 import { allTables } from '../../../schema/catalog/catalog-snapshot.ts';
 import { clearRange, persistedSettingKeyRanges, putSettings } from '../../../schema/catalog/restored-schema.ts';
 import { withTtlDisabled } from '../../../schema/catalog/table-ttl.ts';
-import { beginTableCopy } from '../../../schema/catalog/unfinished-changes.ts';
+import { beginTableCopy, claimTableCopies } from '../../../schema/catalog/unfinished-changes.ts';
 import { withNewPhysicalIds } from '../../../schema/partition/new-ranges.ts';
 import type { TableRowCount } from '../../../schema/statistics/table-count.ts';
 import type { RestoredTableMapping } from '../../../statement/backups.ts';
 import { withTriggerTable } from './recovery.ts';
-import {
-  checkTablesSupported,
-  claimRestoredCopies,
-  copyRestoredRows,
-  type RowCopier,
-  writeIdCounters,
-} from './restored-tables.ts';
+import { checkTablesSupported, copyRestoredRows, type RowCopier, writeIdCounters } from './restored-tables.ts';
 
 /** The records in these ranges refer to no object by its id. They replace the cluster's own, such as its root account. */
 const REPLACED_RANGES: readonly KeyRange[] = [
@@ -98,7 +92,7 @@ export async function restoreCluster(catalog: Catalog, metadata: readonly KvPair
     await copyRestoredRows(catalog, tables, copy);
     return catalog.changeSchema(async (schema) => {
       if (schema.snapshot.databases.size > 0) return false;
-      await claimRestoredCopies(schema, ids);
+      await claimTableCopies(schema, ids);
       await putRecords(schema.transaction, backup, metadata);
       await putObjects(catalog, schema, backup, tables);
       return true;

@@ -12,7 +12,7 @@ import type { SchemaEdit } from '../../../schema/catalog/catalog.ts';
 import type { CatalogSnapshot } from '../../../schema/catalog/catalog-snapshot.ts';
 import { JobRecorder } from '../../../schema/catalog/job-recorder.ts';
 import { readPolicies } from '../../../schema/catalog/policy-store.ts';
-import { beginTableCopy } from '../../../schema/catalog/unfinished-changes.ts';
+import { beginTableCopy, claimTableCopies } from '../../../schema/catalog/unfinished-changes.ts';
 import { withNewPhysicalIds } from '../../../schema/partition/new-ranges.ts';
 import type { BackupContents, ObjectName } from '../../../statement/backups.ts';
 import type { ProgramInfo } from '../../../statement/program-info.ts';
@@ -24,7 +24,7 @@ import { ddlSessionSettings } from '../statement-job.ts';
 import { checkTableName } from '../table-definition.ts';
 import { withDatabaseRenamed } from './moved-definitions.ts';
 import { PROGRAM_PRIVILEGES, SchemaObjectRecovery, withEventDisabled, withTriggerTable } from './recovery.ts';
-import { checkTablesSupported, claimRestoredCopies, copyRestoredRows, writeIdCounters } from './restored-tables.ts';
+import { checkTablesSupported, copyRestoredRows, writeIdCounters } from './restored-tables.ts';
 
 /** A database or table in the backup, and the name under which it is restored. */
 export interface RestoredItem {
@@ -144,7 +144,7 @@ export class ObjectRestore {
     const { catalog, statement } = this.#context;
     const { warnings } = await catalog.locks.serverLocks.runDdl(serverLockWaitOf(statement), () =>
       changeSchema(this.#context, async (schema) => {
-        await claimRestoredCopies(schema, ids);
+        await claimTableCopies(schema, ids);
         return this.#addAllToSchema(schema, items);
       }),
     );

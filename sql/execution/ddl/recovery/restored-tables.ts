@@ -12,11 +12,9 @@ import {
   tableRanges,
 } from '../../../../engine/index.ts';
 import { readStoredValues } from '../../../coordination/ids/stored-counter.ts';
-import { unfinishedCopyKey } from '../../../metadata/meta-keys.ts';
 import { type BackedUpSchema, hasCollationKeys, hasPaddedBounds } from '../../../schema/catalog/backed-up-schema.ts';
 import type { Catalog, SchemaEdit } from '../../../schema/catalog/catalog.ts';
 import { destroyImmediately } from '../../../schema/catalog/discarded-ranges.ts';
-import { endTableCopy } from '../../../schema/catalog/unfinished-changes.ts';
 import { lastUsedId } from '../../../schema/table/resume-ids.ts';
 import type { RestoredTableMapping } from '../../../statement/backups.ts';
 
@@ -38,14 +36,6 @@ export async function copyRestoredRows<T extends RestoredTableMapping>(
     await destroyImmediately(storage, ranges);
     throw error;
   }
-}
-
-/** Ends the copies in the change that publishes them. Throws 8125 if another server has discarded them. */
-export async function claimRestoredCopies(schema: SchemaEdit, ids: readonly number[]): Promise<void> {
-  const registered = await schema.transaction.batchGet(ids.map(unfinishedCopyKey));
-  if (registered.size < ids.length)
-    throw sqlErrors.restoreFailed('this gateway lost contact with the cluster, which discarded the rows: try again');
-  for (const id of ids) endTableCopy(schema, id);
 }
 
 /** Continues the table's row ids and AUTO_INCREMENT values where the backed-up table stood. */
