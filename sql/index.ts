@@ -114,6 +114,7 @@ export {
   type SessionSettings,
   settingsIdOfKey,
 } from './schema/catalog/interned-settings.ts';
+export { skipLostIds } from './schema/catalog/lost-ids.ts';
 export { decodeDatabase, decodeTable, encodeTable } from './schema/catalog/meta-json.ts';
 export {
   disableTtl,

@@ -9,7 +9,7 @@ import { binlogpb, callOnce, rpcErrorOf } from '../../base/rpc/index.ts';
 import { HistoryForkedError } from '../../binlog/index.ts';
 import { type History, type HistorySource, nodeVersions } from '../../binlog/remote/index.ts';
 import { PdError, type RecoveryRecord } from '../../pd/index.ts';
-import { inTransaction, renewServerUuid, serverUuid } from '../../sql/index.ts';
+import { inTransaction, renewServerUuid, serverUuid, skipLostIds } from '../../sql/index.ts';
 import { type ChangeFeed, TransactionError } from '../../tikv-lite/index.ts';
 import type { StorageAccess } from '../cluster-clients.ts';
 import { removeBinlogNode } from './binlog-members.ts';
@@ -86,7 +86,7 @@ export class ClusterHistory implements HistorySource {
     if (hasForked) for (const listener of [...this.#listeners]) listener(history);
   }
 
-  /** Renews the server UUID, once for each fork. Returns false if that has to wait for an upgrade. */
+  /** Renews the server UUID and skips the lost table ids, once for each fork. Returns false if that has to wait for an upgrade. */
   async #beginHistory({ fork, lostStores }: RecoveryRecord): Promise<boolean> {
     const { pd, storage, random } = this.#cluster;
     const key = keyOf(`mshoal:history:${fork?.id}`);
@@ -101,6 +101,7 @@ export class ClusterHistory implements HistorySource {
       if ((await transaction.get(key)) !== undefined) return;
       transaction.put(key, Buffer.from(String(transaction.startTs)));
       renewServerUuid(transaction, random);
+      await skipLostIds(transaction);
     });
     return true;
   }

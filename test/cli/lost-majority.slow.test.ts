@@ -65,6 +65,14 @@ async function resultOf(query: string): Promise<string> {
   return String((await sql.query(query))[0]);
 }
 
+/** Returns the id of the new table. */
+async function createTable(name: string): Promise<number> {
+  await sql.query(`CREATE TABLE d.${name} (id INT PRIMARY KEY)`);
+  return Number(
+    await resultOf(`SELECT DISTINCT table_id FROM information_schema.ddl_jobs WHERE table_name = '${name}'`),
+  );
+}
+
 async function columnarCount(): Promise<number> {
   await sql.query("SET tidb_isolation_read_engines = 'tiflash'");
   return Number(await eventually(() => resultOf('SELECT COUNT(*) FROM d.t')));
@@ -87,6 +95,7 @@ test('forced recovery restores service from the last of three stores, and the tw
   const [uuid, shared] = [await resultOf('SELECT @@server_uuid'), await resultOf('SELECT @@GLOBAL.gtid_executed')];
   // The binlog and the columnar replica receive a commit that the surviving store misses.
   await kept.end('SIGTERM');
+  const lostTableId = await createTable('lost');
   await sql.query(`INSERT INTO d.t VALUES (${ROWS}, 0)`);
   assert.notEqual(await resultOf('SELECT @@GLOBAL.gtid_executed'), shared);
   assert.equal(await columnarCount(), ROWS + 1);
@@ -128,6 +137,12 @@ test('forced recovery restores service from the last of three stores, and the tw
   const [checked] = (await fresh.query('CHECK TABLE d.t')) as unknown as [unknown[][]];
   assert.equal(checked.at(-1)?.at(-1), 'OK');
   fresh.destroy();
+  // The gateway has cached the lost table.
+  sql.destroy();
+  await cluster.gateways[0]?.end('SIGTERM');
+  await cluster.gateways[0]?.start();
+  sql = await connect();
+  assert.ok((await createTable('later')) > lostTableId);
 
   for (const store of lost) await assert.rejects(store.start(), 'a lost store is refused with its old data');
 });
