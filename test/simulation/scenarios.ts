@@ -1,5 +1,7 @@
 /** The registry of simulation scenarios. */
 
+import { AGED_MARKS } from './aged/past.ts';
+import { planAged, runAged } from './aged/run.ts';
 import { planBinlogCluster, runBinlogCluster } from './binlog/cluster-run.ts';
 import { STEP_MARKS } from './binlog/cluster-steps.ts';
 import { planBinlog, runBinlog } from './binlog/run.ts';
@@ -103,6 +105,14 @@ export const SCENARIOS: readonly Scenario[] = [
   { name: 'ids-tikv', seconds: 12, plan: planIds, run: (plan) => runIds(plan, { isTikvOnly: true }), marks: ID_MARKS },
   { name: 'ids-nodes', seconds: 12, plan: planIds, run: (plan) => runIds(plan, { hasNodes: true }), marks: ID_MARKS },
   { name: 'history', seconds: 40, plan: planHistory, run: (plan) => runHistory(plan), marks: HISTORY_MARKS },
+  { name: 'aged', seconds: 40, plan: planAged, run: (plan) => runAged(plan), marks: AGED_MARKS },
+  {
+    name: 'aged-nodes',
+    seconds: 40,
+    plan: planAged,
+    run: (plan) => runAged(plan, { hasNodes: true }),
+    marks: AGED_MARKS,
+  },
   { name: 'partial', plan: planPartial, run: runPartial, marks: PARTIAL_FAULTS },
   {
     name: 'partial-nodes',

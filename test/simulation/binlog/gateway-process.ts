@@ -1,11 +1,12 @@
 /** A simulated SQL gateway on its own machine or on a node, assembled as by `shoal sql`. */
 
-import { TemporaryFiles } from '../../../base/index.ts';
+import { BackupService, pdGcBarrierHold } from '../../../backup/index.ts';
+import { createLogger, type Disk, TemporaryFiles } from '../../../base/index.ts';
 import { SourceDecoder } from '../../../binlog/index.ts';
 import type { PdClient } from '../../../pd/index.ts';
 import { openSql, type SqlLayer, serverUuid } from '../../../sql/index.ts';
 import type { ClusterStorageOptions } from '../../../tikv-lite/client/cluster-storage.ts';
-import { type ClusterStorage, openClusterStorage } from '../../../tikv-lite/index.ts';
+import { type ClusterStorage, clusterViewOf, openClusterStorage } from '../../../tikv-lite/index.ts';
 import { Host } from '../cluster/host.ts';
 import { linksOf } from '../cluster/links.ts';
 import { SimulatedSequencerLink } from '../cluster/sequencer-link.ts';
@@ -33,6 +34,8 @@ export interface GatewayOptions {
   /** Whether it can run replication channels. */
   readonly isReplica?: boolean;
   readonly garbage?: Pick<ClusterStorageOptions, 'gc' | 'safePointTimes'>;
+  /** The disk with the backup targets. Without it, the gateway takes no backups. */
+  readonly backupDisk?: Disk;
   /** What the gateway talks to in the place of its PD client. */
   readonly pd?: ((pd: PdClient) => PdClient) | undefined;
 }
@@ -88,18 +91,34 @@ export class GatewayProcess implements Process {
     const storage = this.#storage(openClusterStorage({ ...links, ...machine, pd, ...garbage }));
     const nodes = this.#nodes;
     const uuid = await serverUuid(storage, machine.random);
+    const binlog = nodes.length === 0 ? undefined : new LogLink(uuid, this.#cluster.fabric, host, nodes);
+    const { backupDisk: disk } = this.#options;
+    const backups =
+      disk &&
+      new BackupService({
+        env: { ...machine, disk },
+        logger: createLogger({ level: 'silent' }),
+        storage,
+        cluster: clusterViewOf(pd),
+        binlog,
+        garbage: pdGcBarrierHold(pd, host.name),
+        version: '0.1.0',
+        scratch: { env: machine, directory: '/restore', systemTimeZone: 'UTC' },
+      });
     const sql = await openSql({
       env: machine,
       storage,
       isShared: true,
       sequencerLink: storage.isTikv ? new SimulatedSequencerLink(this.#cluster.fabric, host) : undefined,
-      binlog: nodes.length === 0 ? undefined : new LogLink(uuid, this.#cluster.fabric, host, nodes),
+      binlog,
+      backups,
       openSourceDecoder: this.#options.isReplica === true ? () => new SourceDecoder() : undefined,
       version: '0.1.0',
       systemTimeZone: 'UTC',
       variables: { bind_address: host.name, port: 4000 },
       temporaryFiles: await TemporaryFiles.open(machine.disk, { directory: '/tmp', quotaBytes: 1 << 30 }),
     });
+    backups?.attachSqlLayer(sql);
     this.#life = { sql, storage, pd, machine };
     host.started();
   }

@@ -118,10 +118,15 @@ export class ClusterWorld {
 
   /** Permanently removes a machine and its data. Call this in a separate event. */
   scrap(store: StoreProcess): void {
-    this.trace.note(`${store.host.name} is gone for good`);
-    this.#pendingBoots.get(store)?.cancel();
     this.#stores.splice(this.#stores.indexOf(store), 1);
-    store.crash();
+    this.switchOff(store);
+  }
+
+  /** Cuts the power of a process that does not come back. Call this in a separate event. */
+  switchOff(process: Process): void {
+    this.trace.note(`${process.host.name} is switched off permanently`);
+    this.#pendingBoots.get(process)?.cancel();
+    process.crash();
   }
 
   #newStore(host: Host, address = `${host.name}:20160`): StoreProcess {

@@ -74,30 +74,44 @@ export class BinlogRecord {
     return { file: String(file), position: Number(position) };
   }
 
-  /**
-   * Adds the transactions of all copies to the record, and throws ModelViolation if one has changed. Returns what the
-   * copies still lack up to `end`, or undefined if they are complete and have the same files.
-   */
+  /** Reads the binlog in each node's directory, and calls `compareCopies`. */
   async compare(directories: ReadonlyMap<string, string>, end: LogEnd): Promise<string | undefined> {
+    const copies = new Map<string, Map<string, Buffer>>();
+    for (const [node, directory] of directories) {
+      const copy = new Map<string, Buffer>();
+      copies.set(node, copy);
+      const names = (await readdir(directory).catch(ignoreMissing)) ?? [];
+      for (const file of names.filter((name) => /^binlog\.\d+$/.test(name))) {
+        const bytes = await readFile(join(directory, file)).catch(ignoreMissing);
+        if (bytes === undefined) return `${node} has just deleted ${file}`;
+        copy.set(file, bytes);
+      }
+    }
+    return this.compareCopies(copies, end);
+  }
+
+  /**
+   * Adds the transactions in each node's files to the record, and throws ModelViolation if one has changed. Returns what
+   * the copies still lack up to `end`, or undefined if they are complete and have the same files.
+   */
+  compareCopies(copies: ReadonlyMap<string, ReadonlyMap<string, Buffer>>, end: LogEnd): string | undefined {
     const firstFiles = new Map<string, string | undefined>();
     let lack: string | undefined;
-    for (const [node, directory] of directories) {
-      const names = (await readdir(directory).catch(ignoreMissing)) ?? [];
-      const files = names.filter((name) => /^binlog\.\d+$/.test(name) && name <= end.file).sort();
+    for (const [node, copy] of copies) {
+      const files = [...copy.keys()].filter((name) => name <= end.file).sort();
       firstFiles.set(node, files[0]);
-      const ownLack = await this.#compareCopy(node, directory, files, end);
+      const ownLack = this.#compareCopy(node, copy, files, end);
       lack ??= ownLack;
     }
     const areEqual = new Set(firstFiles.values()).size <= 1;
     return lack ?? (areEqual ? undefined : `the binlogs begin with different files: ${[...firstFiles].join('; ')}`);
   }
 
-  async #compareCopy(node: string, directory: string, files: string[], end: LogEnd): Promise<string | undefined> {
+  #compareCopy(node: string, copy: ReadonlyMap<string, Buffer>, files: string[], end: LogEnd): string | undefined {
     const found = new Set<string>();
     let hasEnd = false;
     for (const file of files) {
-      const bytes = await readFile(join(directory, file)).catch(ignoreMissing);
-      if (bytes === undefined) return `${node} has just deleted ${file}`;
+      const bytes = copy.get(file)!;
       hasEnd = file === end.file && bytes.length >= end.position;
       for (const transaction of transactionsOf(file, bytes, file === end.file ? end.position : undefined)) {
         const { gtid, description } = transaction;

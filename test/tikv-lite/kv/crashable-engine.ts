@@ -10,7 +10,8 @@ import type { WriteOptions } from '../../../tikv-lite/kv/kv-engine.ts';
 /** Beyond this many unsynced changes, the older half counts as written back. */
 const MAX_JOURNAL_LENGTH = 4096;
 
-type Change = (engine: MemoryEngine) => void;
+/** During a crash, it gets the generator that decides what is kept. */
+type Change = (engine: MemoryEngine, crash?: Random) => void;
 
 export class CrashableEngine extends MemoryEngine {
   #durable = new MemoryEngine();
@@ -24,7 +25,8 @@ export class CrashableEngine extends MemoryEngine {
   }
 
   override destroyRange(range: KeyRange): Promise<void> {
-    this.#record((engine) => void engine.destroyRange(range));
+    // Later writes can reach the disk before the deletion does.
+    this.#record((engine, crash) => void (crash?.below(2) === 0 || engine.destroyRange(range)));
     return super.destroyRange(range);
   }
 
@@ -42,7 +44,7 @@ export class CrashableEngine extends MemoryEngine {
   /** A power cut. It keeps what was synced and a random prefix of the later batches, and leaves the engine closed. */
   crash(random: Random): void {
     const kept = random.below(this.#journal.length + 1);
-    for (const change of this.#journal.slice(0, kept)) change(this.#durable);
+    for (const change of this.#journal.slice(0, kept)) change(this.#durable, random);
     this.#journal = [];
     this.reopen(this.#durable);
     void this.close();

@@ -109,9 +109,12 @@ export class FaultEngine implements KvEngine {
     return true;
   }
 
-  destroyRange(range: KeyRange): Promise<void> {
+  /** It takes effect also when it fails. */
+  async destroyRange(range: KeyRange): Promise<void> {
     const failure = this.#failure ?? this.#strike();
-    return failure === undefined ? this.#inner.destroyRange(range) : Promise.reject(failure);
+    for (const key of this.#waiting.keys()) if (rangeContains(range, key)) this.#waiting.delete(key);
+    await this.#inner.destroyRange(range);
+    if (failure !== undefined) throw failure;
   }
 
   approximateSizeBytes(range: KeyRange): ValueOrPromise<number> {
