@@ -120,12 +120,13 @@ export class ClockSkew {
     return Math.max(onsetMs, now.monotonicMs - Math.abs(skewOf(now)));
   }
 
-  /** Returns the physical time of timestamps when the wall clock showed `wallMs`, or undefined if a clock has jumped since. */
+  /** Returns the physical time of timestamps when the wall clock showed `wallMs`, or undefined if that is not known. */
   timestampMsAt(wallMs: number): number | undefined {
     const at = this.#stableSamples.findLastIndex((sample) => sample.wallMs <= wallMs);
     const [from, to] = [this.#stableSamples[at], this.#stableSamples[at + 1] ?? this.#lastSample];
     if (from === undefined || to === undefined) return undefined;
-    if (!isSkewed(to)) return wallMs;
+    // At the end of a skew, timestamps stand still until the clock has caught up, so they do not tell those times apart.
+    if (!isSkewed(to)) return from.timestampMs > wallMs ? undefined : wallMs;
     const share = wallMs >= to.wallMs ? 1 : (wallMs - from.wallMs) / (to.wallMs - from.wallMs);
     return Math.floor(wallMs + skewOf(from) + share * (skewOf(to) - skewOf(from)));
   }

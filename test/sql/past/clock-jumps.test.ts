@@ -113,6 +113,26 @@ test('AS OF TIMESTAMP reads correctly before and after a clock jump, and refuses
   await assert.rejects(idsAt(during), { errno: 8135, message: /timestamps were 86400 s ahead of the clock/ });
 });
 
+test('a time in the last seconds of a skew is refused, and not mapped to a timestamp before its commits', async () => {
+  const { clock, storage, timestampMs } = await open();
+  const history = new ClockHistory(await openClusterClock(clock), storage);
+  const pass = (ms: number): Promise<void> => {
+    clock.elapsedMs += ms;
+    return history.observe();
+  };
+  clock.aheadMs = 8000;
+  await timestampMs();
+  clock.aheadMs = 0;
+  for (let second = 0; second < 6; second++) await pass(1000);
+  const during = clock.nowMicros();
+  await pass(3000);
+  const committedTs = await storage.currentTs();
+  const after = clock.nowMicros();
+  await pass(1000);
+  await assert.rejects(history.timestampAt(during), { errno: 8135 });
+  assert.ok((await history.timestampAt(after)) >= committedTs);
+});
+
 test('a brief backward jump of the wall clock is not kept in the stored list of clock jumps', async () => {
   const { clock, storage } = await open();
   const history = new ClockHistory(await openClusterClock(clock), storage);
