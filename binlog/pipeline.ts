@@ -51,6 +51,8 @@ export interface PipelineOptions
   /** The memory limit for transactions that are waiting to be written. */
   readonly memoryBytes: number;
   readonly form?: SecondaryLogFormat | undefined;
+  /** The files are only compared with others and never served, so they need no proof that they are complete. */
+  readonly isForComparison?: boolean | undefined;
 }
 
 /** GC has removed changes that are needed to continue the binlog, or may have. */
@@ -151,7 +153,7 @@ export class Pipeline {
   static async open(options: PipelineOptions, start: BinlogStart, settings: BinlogSettings): Promise<Pipeline> {
     const { env, storage } = options;
     const requireHistory = async (after: Ts, isHeld: boolean): Promise<void> => {
-      if ((await storage.garbage?.keepsChangesAfter(after, { isHeld })) === false)
+      if (options.isForComparison !== true && (await storage.garbage?.keepsChangesAfter(after, { isHeld })) === false)
         throw new HistoryLostError(after, start, 'garbage collection may have removed later changes');
     };
     const beforeCreating = (): Promise<void> => requireHistory(binlogBeginTs(start), false);

@@ -19,6 +19,7 @@ export {
   orderRecordRange,
 } from './client/order-records.ts';
 export { RangesScanner } from './client/ranges-scanner.ts';
+export { readRecordedSafePoint } from './client/recorded-safe-point.ts';
 export { changeRetention, DEFAULT_RETENTION, maxPossibleSafePoint, readRetention } from './client/retention.ts';
 export type { ConflictBackOff } from './client/storage.ts';
 export {

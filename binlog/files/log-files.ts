@@ -61,7 +61,7 @@ export interface LogFilesOptions extends RecoverOptions, LogTailOptions, SlotRet
   readonly name?: string | undefined;
   /** The source UUID of the GTIDs that all streams share; see `sync-points.ts`. */
   readonly syncUuid?: string | undefined;
-  /** Called if the log must be generated from its beginning. If it rejects, so does `open`, and the files stay. */
+  /** Called if there are no files to continue. If it rejects, so does `open`, and the directory stays as it is. */
   readonly beforeCreating?: (() => Promise<void>) | undefined;
   /** Called whenever the settings change. */
   readonly used?: ((settings: BinlogSettings) => void) | undefined;
@@ -154,7 +154,7 @@ export class LogFiles {
     await disk.makeDirectory(directory);
     const shared = await cutFilesAtFork(options);
     const kept = await recoverLog(options);
-    if (kept === undefined) await options.beforeCreating?.();
+    if (kept === undefined && shared.length === 0) await options.beforeCreating?.();
     const log = new LogFiles(
       options,
       kept?.files ?? shared,

@@ -47,7 +47,7 @@ export async function sharedHistoryEnd(
   await disk.remove(directory);
   const forks = [{ uuid: start.uuid, after: '0', ts: String(from), file: 0, position: 0, nextFile: start.firstFile }];
   const settings = { ...(await settingsAt(options, start, from)), keepsExpired: true };
-  const pipeline = await Pipeline.open({ ...options, directory }, { ...start, forks }, settings);
+  const pipeline = await Pipeline.open({ ...options, directory, isForComparison: true }, { ...start, forks }, settings);
   const compared = withResource(pipeline, async () => {
     // The pipeline ends if another node records its fork first. The result is then not used.
     await Promise.race([pipeline.catchUpTo(to), pipeline.ended]);

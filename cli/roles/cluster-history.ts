@@ -4,13 +4,13 @@
  * change feed.
  */
 
-import { type Disk, hasFeature, keyOf, PeriodicTask, pause, type Ts } from '../../base/index.ts';
+import { type Disk, hasFeature, keyOf, maxOfTs, PeriodicTask, pause, type Ts } from '../../base/index.ts';
 import { binlogpb, callOnce, rpcErrorOf } from '../../base/rpc/index.ts';
 import { HistoryForkedError } from '../../binlog/index.ts';
 import { type History, type HistorySource, nodeVersions } from '../../binlog/remote/index.ts';
 import { PdError, type RecoveryRecord } from '../../pd/index.ts';
 import { inTransaction, renewServerUuid, serverUuid, skipLostIds } from '../../sql/index.ts';
-import { type ChangeFeed, TransactionError } from '../../tikv-lite/index.ts';
+import { type ChangeFeed, readRecordedSafePoint, TransactionError } from '../../tikv-lite/index.ts';
 import type { StorageAccess } from '../cluster-clients.ts';
 import { removeBinlogNode } from './binlog-members.ts';
 
@@ -52,7 +52,9 @@ export class ClusterHistory implements HistorySource {
   }
 
   async gcSafePoint(): Promise<Ts> {
-    return (await this.#cluster.pd.getGcState()).txnSafePoint;
+    const { pd, storage } = this.#cluster;
+    // A recovery may have rebuilt PD with an older safe point.
+    return maxOfTs((await pd.getGcState()).txnSafePoint, await readRecordedSafePoint(storage));
   }
 
   async current(): Promise<History | undefined> {

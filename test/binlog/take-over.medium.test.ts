@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { pause, realEnv } from '../../base/index.ts';
+import { pause, realEnv, withResource } from '../../base/index.ts';
 import { sqlErrors } from '../../engine/index.ts';
 import { openSql } from '../../sql/index.ts';
 import { SqlHarness } from '../sql/support/sql-harness.ts';
@@ -118,7 +118,7 @@ test('a new binlog node copies the files if the change feed does not know that h
     await server.log(['INSERT INTO d.t VALUES (1, 0), (2, 0)', 'UPDATE d.t SET v = 1', 'DELETE FROM d.t WHERE id = 2']);
     await server.collectGarbage();
     const node = await server.openNode('other', { log: binlog, areExpected: () => Promise.resolve(true) });
-    await node.status().finally(() => node.close());
+    await withResource(node, () => node.status());
     await binlog.close();
     assert.deepEqual(await filesIn(join(directory, 'other')), await filesIn(join(directory, 'log')));
   } finally {
