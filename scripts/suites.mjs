@@ -94,7 +94,8 @@ export const CI = [
   script('check', 1.5, 'check', { alone: true, isSingleTest: true, testsManual: true }),
   script('audit', 0.5, 'audit', { isSingleTest: true }),
   script('upgrade', 3.5, 'test:upgrade', ALONE),
-  script('chaos-nodes', 2, 'test:chaos --nodes --rounds 6 --seed 1', ALONE),
+  script('chaos-nodes', 2.5, 'test:chaos --nodes --rounds 6 --seed 1', ALONE),
+  script('chaos-cluster-short', 1.5, 'test:chaos --cluster --binlogs 2 --rounds 2 --seed 5', ALONE),
   script('cdc', 2.5, 'test:ecosystem cdc mysql-gtid debezium canal --seed 1'),
   script('package', 4.5, 'test:package', { testsManual: true }),
   script('copies', 2, 'test:ecosystem copies --schemas 4 --seed 1'),
@@ -106,7 +107,8 @@ export const CI = [
   { name: 'sources-short', minutes: 1.5, ...ecosystem('sources', '--source', 'mysql8', '--only', '^(?!kill -9)') },
   script('migrate-random', 1, 'test:ecosystem migrate-random --rounds 1 --seed 8'),
   script('ageing', 2, 'test:ageing --periods 12'),
-  script('backup-life', 1, 'test:backup-life --seed 1 --steps 8 --restores 6'),
+  // This seed restores during a GC round, crashes, restores into the same server, and grows into nodes.
+  script('backup-life', 2, 'test:backup-life --seed 683 --steps 12 --restores 6'),
   script('one-server', 1, 'test:one-server --seed 2 --count 2'),
   script('fuzz', 1, 'fuzz diff --only general --statements 2500 --seed 1', INSTALLS),
   script(
@@ -118,7 +120,7 @@ export const CI = [
   script('fuzz-columns', 1, 'fuzz diff --columns --statements 1000 --seed 1', INSTALLS),
   script('fuzz-cache', 1, 'fuzz cache --statements 3000 --seed 1'),
   script('equivalence', 2, 'fuzz equivalence --statements 2500 --seed 2'),
-  script('chaos', 1.5, 'test:chaos --rounds 15 --seed 20'),
+  script('chaos', 2, 'test:chaos --rounds 15 --seed 20'),
   ...Object.entries(CORPUS_STEPS_IN_CI).map(([mode, step]) =>
     files(`corpus-${mode}-sample`, 1, ['sql/cases'], { env: { ...CORPUS_MODES[mode], ...sample(step) } }),
   ),
