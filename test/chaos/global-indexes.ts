@@ -2,6 +2,7 @@
 
 import type { SeededRandom } from '../../base/index.ts';
 import { GlobalIndexWorkload, KEY_LAYOUTS } from '../support/global-index-workload.ts';
+import type { RunSql } from '../support/past/aged-tables.ts';
 import { ChaosClient, type Query, WrongResult } from './cluster/client.ts';
 import type { Tolerance } from './tolerance.ts';
 
@@ -21,7 +22,7 @@ export class GlobalIndexes {
     this.#workload = new GlobalIndexWorkload('members', KEY_LAYOUTS[seed % KEY_LAYOUTS.length] as string, ROWS);
   }
 
-  async create(query: Query): Promise<void> {
+  async create(query: RunSql): Promise<void> {
     for (const sql of ['DROP DATABASE IF EXISTS members', 'CREATE DATABASE members', ...this.#workload.create()])
       await query(sql);
   }

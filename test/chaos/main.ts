@@ -15,7 +15,7 @@ import { parseArgs } from 'node:util';
 import { SeededRandom } from '../../base/index.ts';
 import { beginPast } from '../support/past/ageing-steps.ts';
 import { Deployment } from '../support/past/deployment.ts';
-import { Past } from '../support/past/past.ts';
+import { Past, withSession } from '../support/past/past.ts';
 import { ServerTime } from '../support/past/server-time.ts';
 import { RANDOM_RUN_OPTIONS, RandomRun, repeatLine } from '../support/random-run.ts';
 import { isOnTikv } from '../support/tikv.ts';
@@ -62,7 +62,7 @@ async function main(): Promise<number> {
     await beginPast(past);
     await createSchema(server.url);
     await large?.create(server.url);
-    await checked(server.url, tolerance, (query) => globalIndexes.create(query));
+    await withSession(server.url, (query) => globalIndexes.create(query));
   };
   let slowestStartMs = 0;
   let lastAgeing = '';

@@ -4,6 +4,7 @@ import { DAY_MS, physicalMsOf } from '../../../base/index.ts';
 import { AGEING_STEPS, type AgeingStepName, grow, loseDatabases } from '../../support/past/ageing-steps.ts';
 import { Instance, until } from './instance.ts';
 import type { Life } from './life.ts';
+import type { Moment } from './record.ts';
 
 /** Longer than the retention, and shorter than the expiry of binlog files. */
 const CLOCK_JUMP_MS = 20 * DAY_MS;
@@ -134,17 +135,22 @@ async function jumpClock(life: Life): Promise<void> {
   });
 }
 
-/** The server is lost. Its replacement may be given the backup command before anybody restores. */
-async function replace(life: Life): Promise<void> {
+/** Records the present, and returns when it can be restored. If its chain is broken, a new one is started first. */
+async function markRestorable(life: Life): Promise<Moment> {
   const moment = await life.mark();
   await life.untilShipped();
+  if (await life.isRestorable(life.record, moment)) return moment;
+  await life.backUp({ isIncremental: false });
+  const later = await life.mark();
+  await life.untilShipped();
+  return later;
+}
+
+/** The server is lost. Its replacement may be given the backup command before anybody restores. */
+async function replace(life: Life): Promise<void> {
+  const last = await markRestorable(life);
   const replacement = await Instance.start(life.options);
   const { record } = life;
-  const isRestorable = await life.isRestorable(record, moment);
-  // A server whose end cannot be restored has no replacement, so it gets a new chain first.
-  if (!isRestorable) await life.backUp({ isIncremental: false });
-  const last = isRestorable ? moment : await life.mark();
-  await life.untilShipped();
   await life.replaceServer(replacement);
   if (life.options.random.below(3) > 0) {
     const backUp = async (): Promise<void> => {
@@ -165,9 +171,7 @@ async function rewind(life: Life): Promise<void> {
   const { server, past, record } = life;
   if (!server.deployment.isSingle) return;
   await write(life);
-  const moment = await life.mark();
-  await life.untilShipped();
-  if (!(await life.isRestorable(record, moment))) return;
+  const moment = await markRestorable(life);
   await life.breakChain(await server.timestamp(), async () => {
     await loseDatabases(past, { areAll: true });
     life.isOver = (await life.compare(server, record, moment, { isEnd: false })) !== 'equal';

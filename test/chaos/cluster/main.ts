@@ -36,7 +36,7 @@ import { makeAccount, urlOf } from '../../support/make-account.ts';
 import { Networks } from '../../support/networks.ts';
 import { beginPast } from '../../support/past/ageing-steps.ts';
 import { Deployment } from '../../support/past/deployment.ts';
-import { Past } from '../../support/past/past.ts';
+import { Past, withSession } from '../../support/past/past.ts';
 import { ServerTime } from '../../support/past/server-time.ts';
 import { RANDOM_RUN_OPTIONS, RandomRun, repeatLine } from '../../support/random-run.ts';
 import { isOnTikv, SMALL_TIKV_REGIONS } from '../../support/tikv.ts';
@@ -191,7 +191,8 @@ async function runRounds(
   if (copies !== undefined) await checked(url, tolerance, (query) => copies.create(query));
   const bank = new Bank(copies);
   const globalIndexes = new GlobalIndexes(settings.run.seed, tolerance);
-  await checked(url, tolerance, (query) => globalIndexes.create(query));
+  // The processes are still cold, so the load may take longer than a client's statement may.
+  await withSession(url, (query) => globalIndexes.create(query));
   const clocks = settings.hasShiftableClocks
     ? new WrongClocks(tools, new SeededRandom(settings.run.seed).fork(), time)
     : undefined;
