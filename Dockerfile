@@ -17,9 +17,9 @@ RUN npm install --global --ignore-scripts --no-audit --no-fund /package/shoal-*.
 COPY scripts/docker-entrypoint.sh /usr/local/bin/shoal-entrypoint
 USER node
 VOLUME /data
-EXPOSE 4000 10080
+EXPOSE 4000 10081
 ENV NODE_OPTIONS=--v8-pool-size=0 SHOAL_SERVER_HOST=0.0.0.0 SHOAL_SERVER_DATA_DIR=/data
 HEALTHCHECK --interval=2s --start-period=30s \
-  CMD ["node", "--eval", "fetch('http://127.0.0.1:' + (process.env.SHOAL_SERVER_STATUS_PORT || 10080) + '/health').then(({ ok }) => process.exit(ok ? 0 : 1), () => process.exit(1))"]
+  CMD ["node", "--eval", "http.get('http://127.0.0.1:' + (process.env.SHOAL_SERVER_STATUS_PORT || 10081) + '/health', ({ statusCode }) => process.exit(statusCode === 200 ? 0 : 1))"]
 ENTRYPOINT ["shoal-entrypoint"]
 CMD ["start"]

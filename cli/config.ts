@@ -98,7 +98,7 @@ const server = z.strictObject({
     path.default(''),
     'The path of a Unix socket for MySQL clients, in addition to the port. Every local user may connect to it, as `localhost`. With `gateways`, the first one listens on it.',
   ),
-  'status-port': sqlKey(port.default(10_080), STATUS_PORT_HELP),
+  'status-port': sqlKey(port.default(10_081), STATUS_PORT_HELP),
   'sequencer-addr': sqlKey(
     optionalAddress.default(''),
     'On TiKV, the address on which a gateway serves [AUTO_INCREMENT values](../operate/tikv.md#auto_increment) to the others. By default it is a free port on the network that leads to PD.',

@@ -36,6 +36,7 @@ import {
 import type { ChangeFeed, ClusterView, Storage } from '../tikv-lite/index.ts';
 import type { Assembly } from './assembly/assembly.ts';
 import type { OpenedRole } from './assembly/process.ts';
+import { warnIfBlocked } from './blocked-ports.ts';
 import { startReloading } from './certificates/reloading.ts';
 import { ServerCertificate } from './certificates/server-certificate.ts';
 import { watchClock } from './clock-watch.ts';
@@ -303,6 +304,8 @@ export async function openSqlFrontEnd(assembly: Assembly, options: SqlFrontEndOp
     { sql, server, certificate, advertisedHost, maxSockets: sockets.http },
     opened,
   );
+  warnIfBlocked(log, status.address, '--status-port');
+  if (http !== undefined) warnIfBlocked(log, http.address, '--http-port');
   return {
     listeners: [
       { role: 'sql', address: sqlAddress },

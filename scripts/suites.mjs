@@ -86,6 +86,7 @@ function corpus(mode, minutes) {
 const SLOW_IN_CI = {
   regressions: 'simulation/fixed/regressions.slow',
   oldDirectories: 'upgrade/stored-',
+  firstSteps: 'docs/first-steps.slow',
 };
 const MANUAL_EXAMPLES = ['docs/sql-examples.medium', 'docs/data-directory.medium'];
 
@@ -93,6 +94,7 @@ export const CI = [
   { name: 'unit', command: ['npm', 'test'], minutes: 5, alone: true, testsManual: true },
   script('check', 1.5, 'check', { alone: true, isSingleTest: true, testsManual: true }),
   script('audit', 0.5, 'audit', { isSingleTest: true }),
+  files('first-steps', 1, [SLOW_IN_CI.firstSteps], { alone: true, installs: true, testsManual: true }),
   script('upgrade', 3.5, 'test:upgrade', ALONE),
   script('chaos-nodes', 2.5, 'test:chaos --nodes --rounds 6 --seed 1', ALONE),
   script('chaos-cluster-short', 1.5, 'test:chaos --cluster --binlogs 2 --rounds 2 --seed 5', ALONE),

@@ -8,5 +8,5 @@ rule_files: [alerts.yml]
 scrape_configs:
   - job_name: shoal
     static_configs:
-      # A single server. For a cluster, list every process, such as ['10.0.0.1:10080', '10.0.0.2:10080', '10.0.0.3:10080'].
-      - targets: ['127.0.0.1:10080']
+      # A single server. For a cluster, list every process, such as ['10.0.0.1:10081', '10.0.0.2:10081', '10.0.0.3:10081'].
+      - targets: ['127.0.0.1:10081']

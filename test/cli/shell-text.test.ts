@@ -78,11 +78,11 @@ test('shell commands are distinguished from SQL', () => {
 });
 
 test('the startup message shows how to open the shell and the dashboard', () => {
-  const lines = serverGreeting({ host: '0.0.0.0', port: 4001 }, { host: '::1', port: 10_080 }).split('\n');
+  const lines = serverGreeting({ host: '0.0.0.0', port: 4001 }, { host: '::1', port: 10_081 }).split('\n');
   deepEqual(lines, [
     'Shoal is ready: mysql://root@127.0.0.1:4001',
     '  Shell:        shoal shell --port 4001',
     '  Any client:   mysql --host 127.0.0.1 --port 4001 --user root',
-    '  Dashboard:    http://[::1]:10080',
+    '  Dashboard:    http://[::1]:10081',
   ]);
 });

@@ -21,7 +21,7 @@ spec:
   selector: *labels
   ports:
     - { name: grpc, port: 20160 }
-    - { name: status, port: 10080 }
+    - { name: status, port: 10081 }
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -48,7 +48,7 @@ spec:
   template:
     metadata:
       labels: *labels
-      annotations: { prometheus.io/scrape: 'true', prometheus.io/port: '10080' }
+      annotations: { prometheus.io/scrape: 'true', prometheus.io/port: '10081' }
     spec:
       # Variables that begin with SHOAL_ are settings.
       enableServiceLinks: false
@@ -99,7 +99,7 @@ spec:
           ports:
             - { name: mysql, containerPort: 4000 }
             - { name: grpc, containerPort: 20160 }
-            - { name: status, containerPort: 10080 }
+            - { name: status, containerPort: 10081 }
           # The status port opens once the node has verified its directory.
           startupProbe: { httpGet: { path: /live, port: status }, periodSeconds: 2, failureThreshold: 900 }
           livenessProbe: { httpGet: { path: /live, port: status }, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6 }

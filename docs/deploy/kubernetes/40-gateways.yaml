@@ -19,7 +19,7 @@ spec:
   selector: *labels
   ports:
     - { name: mysql, port: 4000 }
-    - { name: status, port: 10080 }
+    - { name: status, port: 10081 }
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -44,7 +44,7 @@ spec:
   template:
     metadata:
       labels: *labels
-      annotations: { prometheus.io/scrape: 'true', prometheus.io/port: '10080' }
+      annotations: { prometheus.io/scrape: 'true', prometheus.io/port: '10081' }
     spec:
       # Variables that begin with SHOAL_ are settings.
       enableServiceLinks: false
@@ -84,7 +84,7 @@ spec:
               valueFrom: { secretKeyRef: { name: shoal-backup, key: secret-access-key, optional: true } }
           ports:
             - { name: mysql, containerPort: 4000 }
-            - { name: status, containerPort: 10080 }
+            - { name: status, containerPort: 10081 }
           startupProbe: { httpGet: { path: /live, port: status }, periodSeconds: 1, failureThreshold: 600 }
           livenessProbe: { httpGet: { path: /live, port: status }, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6 }
           # This fails once the gateway is asked to stop, and while it cannot reach PD or the stores.

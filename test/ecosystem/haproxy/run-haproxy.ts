@@ -44,8 +44,8 @@ listen ${name}
   return [
     (await readFile(SHIPPED, 'utf8'))
       .replace('bind :3306', `bind 127.0.0.1:${ports.balanced}`)
-      .replace('10.0.0.11:4000 check port 10080', server(first))
-      .replace('10.0.0.12:4000 check port 10080', server(second)),
+      .replace('10.0.0.11:4000 check port 10081', server(first))
+      .replace('10.0.0.12:4000 check port 10081', server(second)),
     listen('v1', `source ${PROXY} send-proxy check inter 1s`),
     listen('v2', `source ${PROXY} send-proxy-v2 proxy-v2-options crc32c check inter 1s`),
     listen('noHeader', `source ${PROXY}`),
