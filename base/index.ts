@@ -212,7 +212,7 @@ export {
   singleBatch,
 } from './sort/k-way-merge.ts';
 export { type RecordOrder, SortedRuns } from './sort/sorted-runs.ts';
-export { closestName, isWithinEdits } from './spelling.ts';
+export { closestName } from './spelling.ts';
 export { SPILL_BLOCK_BYTES, type SpillBlock, SpillFile, SpillReader } from './spill/spill-file.ts';
 export { type TemporaryFile, TemporaryFiles } from './spill/temporary-files.ts';
 export { Starvation } from './starvation.ts';

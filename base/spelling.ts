@@ -16,7 +16,7 @@ export function closestName(given: string, known: readonly string[]): string | u
 }
 
 /** Returns whether the edit distance is at most `edits`. Swapping two adjacent letters is one edit. */
-export function isWithinEdits(a: string, b: string, edits: number): boolean {
+function isWithinEdits(a: string, b: string, edits: number): boolean {
   if (edits < 0) return false;
   if (a === '' || b === '') return a.length + b.length <= edits;
   const [restA, restB] = [a.slice(1), b.slice(1)];

@@ -4,9 +4,10 @@
  */
 
 import { fileURLToPath } from 'node:url';
-import { isWithinEdits, runtime, unavailableInBrowser } from '../base/index.ts';
+import { runtime, unavailableInBrowser } from '../base/index.ts';
 import type { ShoalOptions } from './api.ts';
 import { checkMemoryBudget } from './memory.ts';
+import { checkOptionNames, type OptionNames } from './option-names.ts';
 import { Snapshot } from './snapshot.ts';
 
 export interface CreateOptions extends ShoalOptions {
@@ -14,31 +15,28 @@ export interface CreateOptions extends ShoalOptions {
   readonly from?: Snapshot;
 }
 
-const KNOWN_OPTION_NAMES = [
-  'dataDir',
-  'database',
-  'timeZone',
-  'httpTimeZone',
-  'mysqlVersion',
-  'now',
-  'seed',
-  'shortcuts',
-  'from',
-  'holdUpgrade',
-  'memoryBudgetMb',
-  'onLeaderWait',
-];
-/** Matches the names that other libraries use for the data directory, in lower case and without separators. */
-const DATA_DIR_SYNONYMS = /^(data|db|database|storage)?(dir|directory|path|folder|file|filename|location)$/;
-const MAX_SUGGESTION_EDIT_DISTANCE = 2;
+const CREATE_OPTIONS: OptionNames<CreateOptions> = {
+  dataDir: true,
+  database: true,
+  timeZone: true,
+  httpTimeZone: true,
+  mysqlVersion: true,
+  now: true,
+  seed: true,
+  shortcuts: true,
+  from: true,
+  holdUpgrade: true,
+  memoryBudgetMb: true,
+  onLeaderWait: true,
+};
 
-/** Throws TypeError for what would otherwise open a database in memory by mistake. Other unknown options raise a process warning. */
+/** Throws TypeError or RangeError. */
 export function createOptionsOf(first: unknown, second: unknown): CreateOptions {
   const hasPath = typeof first === 'string' || isUrl(first);
   const given = (hasPath ? second : (first ?? second)) ?? {};
   if (typeof given !== 'object' || Array.isArray(given) || given instanceof Snapshot || given instanceof Uint8Array)
     throw new TypeError('Shoal.create takes a directory, an object of options such as { dataDir, from }, or both');
-  for (const name of Object.keys(given)) if (!KNOWN_OPTION_NAMES.includes(name)) reportUnknownOption(name);
+  checkOptionNames<CreateOptions>(given, CREATE_OPTIONS);
   const { dataDir, ...options } = given as CreateOptions;
   if (hasPath && dataDir !== undefined) throw new TypeError('the directory is given both as a path and as dataDir');
   if (![undefined, true, false].includes(options.holdUpgrade)) throw new TypeError('holdUpgrade must be a boolean');
@@ -78,13 +76,4 @@ function directoryOf(place: unknown): string | undefined {
   if (scheme === undefined) return text;
   if (scheme !== 'file') throw new TypeError(`dataDir must be the path of a directory, not a ${scheme}:// URL`);
   return text.startsWith('file://.') ? text.slice('file://'.length) : fileURLToPath(text);
-}
-
-function reportUnknownOption(name: string): void {
-  const plain = name.toLowerCase().replace(/[^a-z]/g, '');
-  if (DATA_DIR_SYNONYMS.test(plain) || isWithinEdits(plain, 'datadir', MAX_SUGGESTION_EDIT_DISTANCE))
-    throw new TypeError(`unknown option '${name}': the directory for the data is called dataDir`);
-  process.emitWarning(`Shoal ignores the unknown option '${name}'. The options are ${KNOWN_OPTION_NAMES.join(', ')}.`, {
-    code: 'SHOAL_UNKNOWN_OPTION',
-  });
 }

@@ -3,6 +3,8 @@
  * leaves the database in the same state as the real failure would.
  */
 
+import { checkOptionNames } from './option-names.ts';
+
 /** The faults that can be injected into a statement. */
 export type Fault =
   /** Error 1213. The transaction is rolled back. */
@@ -32,7 +34,9 @@ export class Faults {
   #commitDelayMs = 0;
 
   /** Schedules a fault. */
-  next(fault: Fault, { on, times = 1 }: FaultOptions = {}): void {
+  next(fault: Fault, options: FaultOptions = {}): void {
+    checkOptionNames(options, { on: true, times: true });
+    const { on, times = 1 } = options;
     this.#plannedFaults.push({ fault, on, times });
   }
 

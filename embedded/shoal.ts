@@ -29,6 +29,7 @@ import { RunningLiveQuery } from './live-query.ts';
 import { LocalBackend, type Settings } from './local-backend.ts';
 import { MainConnection } from './main-connection.ts';
 import { type Mysql2Config, mysql2Zone } from './mysql2-zone.ts';
+import { checkOptionNames, IMPORT_OPTIONS } from './option-names.ts';
 import { SessionHandle } from './session.ts';
 import { decodedSnapshotOf, type Snapshot, snapshotOf } from './snapshot.ts';
 import { type Query, queryOf, Statements } from './statements.ts';
@@ -175,6 +176,7 @@ export class Shoal extends Statements implements AsyncDisposable {
   changes(options: TableChangesOptions): AsyncIterable<Change | TableChange>;
   changes(options?: ChangesOptions): AsyncIterable<Change>;
   changes(options: Partial<TableChangesOptions> = {}): AsyncIterable<Change | TableChange> {
+    checkOptionNames(options, { from: true, ddl: true });
     const started = this.#runWhenReady(() => this.#backend.changes(options));
     void Promise.allSettled([started]);
     const retainDatabase = (): (() => void) => retain(this);
@@ -196,6 +198,7 @@ export class Shoal extends Statements implements AsyncDisposable {
    */
   async import(file: string | URL | Uint8Array, options: ImportOptions = {}): Promise<ImportResult> {
     if (runtime === 'browser') throw unavailableInBrowser('db.import()');
+    checkOptionNames(options, IMPORT_OPTIONS);
     const { database = this.#settings.database } = this.#mainConnection;
     const { importForLibrary } = await import('../importer/library.ts');
     const login = { stream: () => this.#connect(), user: 'root', database };

@@ -1,6 +1,6 @@
 /** Arguments of the library that could lose or change data without an error. */
 
-import { deepEqual, equal, match, rejects } from 'node:assert/strict';
+import { deepEqual, equal, rejects } from 'node:assert/strict';
 import { mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -30,16 +30,17 @@ test('an embedded database accepts its data directory as a path or as a file URL
   deepEqual((await second.query('SELECT id FROM shop.item')).rows, [{ id: 1 }]);
 });
 
-test('a misspelled dataDir is an error, and another unknown option a warning', async (t) => {
-  const warnings = warningsOf(t);
-  for (const name of ['datadir', 'data_dir', 'data-dir', 'DataDir', 'dataDri', 'dataDirectory', 'dir', 'dbPath'])
-    await rejects(Shoal.create({ [name]: 'x' }), { name: 'TypeError', message: /is called dataDir/ }, name);
+test('an unknown option is an error', async () => {
+  for (const name of ['datadir', 'data_dir', 'dbPath', 'storage', 'url', 'timezone', 'constructor'])
+    await rejects(Shoal.create({ [name]: 'x' }), { name: 'TypeError', message: /the options are dataDir, / }, name);
   for (const given of [7, ['x'], '', 'idb://x', { dataDir: true }])
     await rejects(Shoal.create(given as CreateOptions), TypeError);
-  await using db = await Shoal.create({ timezone: 'Asia/Tokyo' } as CreateOptions);
-  await (await db.fork()).close();
-  equal(warnings().length, 1);
-  match(warnings()[0] ?? '', /unknown option 'timezone'/);
+  await using db = await Shoal.create();
+  const unknown = { name: 'TypeError', message: /unknown option 'misspelled'/ };
+  const options = { misspelled: true } as object;
+  await rejects(db.import(Buffer.from('a\n1\n'), options), unknown);
+  await rejects(async () => db.changes(options), unknown);
+  await rejects(async () => db.faults.next('deadlock', options), unknown);
 });
 
 test('memoryBudgetMb limits the memory of statements, and an impossible value is an error', async () => {
