@@ -233,6 +233,16 @@ for (const [name, fill, free] of [
     await devtools.send('Storage.overrideQuotaForOrigin', { origin: new URL(site.url).origin });
   });
 
+test('opening a stored database asks for persistent storage, and does not wait for the decision', async () => {
+  const script = `let requests = 0;
+    navigator.storage.persist = () => new Promise(() => requests++);
+    await (await Shoal.create()).close();
+    const inMemory = requests;
+    await (await Shoal.create('idb://persistent')).close();
+    return [inMemory, requests]`;
+  deepEqual(await run(await newTab(), script), [0, 1]);
+});
+
 test('a tab learns when the leader does not respond, and when it does again', async () => {
   const leader = await context.newCDPSession(await openTab('paused'));
   const tab = await newTab();
