@@ -6,7 +6,7 @@ export const ttlErrors = {
   inheritedTtl: (table: string) =>
     generalError(
       1105,
-      `Table '${table}' inherits a TTL, so its expired rows will be deleted; to keep them, use ALTER TABLE ... REMOVE TTL`,
+      `Table '${table}' inherits a TTL that is switched off; to delete its expired rows, use ALTER TABLE ... TTL_ENABLE = 'ON'`,
     ),
   fractionalTtl: (interval: string) =>
     generalError(

@@ -13,6 +13,7 @@ test('a restored table keeps its TTL definition, but has TTL_ENABLE off', async 
     'USE d',
     'CREATE TABLE copied (at DATE) TTL = at + INTERVAL 1 DAY',
     'CREATE TABLE removed LIKE copied',
+    "ALTER TABLE removed TTL_ENABLE = 'ON'",
     "BACKUP LOGS TO 'local:///backups'",
     "BACKUP DATABASE * TO 'local:///backups'",
     "CREATE TABLE logged (at DATE) COMMENT 'kept' TTL = at + INTERVAL 2 DAY",

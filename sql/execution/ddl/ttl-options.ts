@@ -5,7 +5,15 @@ import { sqlErrors, type TableInfo, valueFormatterOf } from '../../../engine/ind
 import type * as ddl from '../../../parser/index.ts';
 import { isTemporaryTable } from '../../metadata/temporary-ids.ts';
 import { bindRowExpression } from '../../planning/binder/table-expression.ts';
-import { isActive, isFractional, type TableTtl, ttlColumn, ttlOf, withTtl } from '../../schema/catalog/table-ttl.ts';
+import {
+  isActive,
+  isFractional,
+  type TableTtl,
+  ttlColumn,
+  ttlOf,
+  withTtl,
+  withTtlDisabled,
+} from '../../schema/catalog/table-ttl.ts';
 import {
   type DdlContext,
   evaluateConstant,
@@ -48,11 +56,11 @@ export function withTtlOptions(context: DdlContext, table: TableInfo, options: r
   return validateTtl(withTtl(table, ttl));
 }
 
-/** Returns the table of CREATE TABLE … LIKE. It is often meant as an archive, so an active TTL causes a warning. */
+/** Returns the table of CREATE TABLE … LIKE. It is often meant as an archive, so its TTL is switched off. */
 export function withInheritedTtl(context: DdlContext, table: TableInfo): TableInfo {
   if (isTemporaryTable(table)) return withTtl(table, undefined);
   if (isActive(ttlOf(table))) reportAsWarning(context.statement, sqlErrors.inheritedTtl(table.name));
-  return table;
+  return withTtlDisabled(table);
 }
 
 /** Applies the actions of ALTER TABLE, and verifies that the altered table can keep its setting. */

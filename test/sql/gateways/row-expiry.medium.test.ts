@@ -67,6 +67,7 @@ test('TTL jobs read DATETIME values in the global time zone, fire triggers, and 
     "SET GLOBAL time_zone = 'Asia/Tokyo', SESSION time_zone = 'Asia/Tokyo'",
     "CREATE TABLE local (id INT PRIMARY KEY, at DATETIME) TTL = at + INTERVAL '1:00' MINUTE_SECOND TTL_JOB_INTERVAL = '2s'",
     'CREATE TABLE instant LIKE local',
+    "ALTER TABLE instant TTL_ENABLE = 'ON'",
     'ALTER TABLE instant CHANGE at created TIMESTAMP',
     'CREATE TABLE gone (id INT, at DATETIME)',
     'CREATE TRIGGER keep AFTER DELETE ON local FOR EACH ROW INSERT INTO gone VALUES (OLD.id, NOW())',
@@ -233,10 +234,11 @@ test('a fractional TTL interval is refused, and one from an earlier version dele
   assert.deepEqual(await rows('TABLE t'), []);
 });
 
-test('CREATE TABLE … LIKE warns of an active TTL, and undoing TRUNCATE turns the TTL off', async (t) => {
+test('CREATE TABLE … LIKE and undoing TRUNCATE turn the TTL off', async (t) => {
   const { rows, run } = await open(t);
   await run(`CREATE TABLE t (at DATETIME) ${TTL}`, 'CREATE TABLE archive LIKE t');
   assert.match((await rows('SHOW WARNINGS')).join(), /'archive' inherits a TTL/);
+  assert.match((await rows('SHOW CREATE TABLE archive')).join(), /TTL=.*TTL_ENABLE='OFF'/);
   await run('INSERT INTO t VALUES (NULL)', 'TRUNCATE t', 'FLASHBACK TABLE t');
   assert.match((await rows('SHOW CREATE TABLE t')).join(), /TTL_ENABLE='OFF'/);
 });
