@@ -286,6 +286,12 @@ export const sqlErrors = {
     generalError(1229, `Variable '${clip(name, 64)}' is a GLOBAL variable and should be set with SET GLOBAL`),
   wrongValueForVariable: (name: string, value: string) =>
     error(1231, '42000', `Variable '${clip(name, 64)}' can't be set to the value of '${clip(value, 200)}'`),
+  slotsReplaced: (dropped: readonly string[]) =>
+    error(
+      1231,
+      '42000',
+      `Variable 'binlog_slots' can't add a slot and drop '${clip(dropped.join(), 200)}' at once: list the existing slots too, or drop them first`,
+    ),
   wrongTypeForVariable: (name: string) =>
     error(1232, '42000', `Incorrect argument type to variable '${clip(name, 64)}'`),
   cantUseOptionHere: (what: string) => error(1234, '42000', `Incorrect usage/placement of '${what}'`),

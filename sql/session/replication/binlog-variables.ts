@@ -228,8 +228,12 @@ export class BinlogSettingsStore {
       transaction.put(binlogSettingsKey, encodeBinlogRecord(settings));
       if (end !== undefined) {
         const [old, wanted] = [requireSlots(before.slots), requireSlots(settings.slots)];
-        for (const name of old) if (!wanted.includes(name)) transaction.delete(slotKey(name));
-        for (const name of wanted) if (!old.includes(name)) transaction.put(slotKey(name), encodeRecord(newSlot(end)));
+        const dropped = old.filter((name) => !wanted.includes(name));
+        const added = wanted.filter((name) => !old.includes(name));
+        // A statement that was meant to add a slot would otherwise drop those of other consumers.
+        if (dropped.length > 0 && added.length > 0) throw sqlErrors.slotsReplaced(dropped);
+        for (const name of dropped) transaction.delete(slotKey(name));
+        for (const name of added) transaction.put(slotKey(name), encodeRecord(newSlot(end)));
       }
       this.#apply(settings);
       return true;

@@ -313,6 +313,8 @@ test('replication slots can be created, listed and dropped, and show the lag of 
   assert.ok((server.sql.slots?.behindBytes.get('canal') ?? 0) > 0);
   client.destroy();
   await assert.rejects(admin.query(`SET GLOBAL binlog_slots = '${'x'.repeat(33)}'`), { errno: 1231 });
+  await assert.rejects(admin.query("SET GLOBAL binlog_slots = 'reader,debezium'"), /add a slot and drop 'canal'/);
+  assert.deepEqual(await rowsOf(admin, 'SELECT @@binlog_slots AS names'), [{ names: 'reader,canal' }]);
   await admin.query("SET GLOBAL binlog_slots = 'reader'");
   assert.equal((await slots()).length, 1);
   await admin.query('SET GLOBAL binlog_slots = DEFAULT');
