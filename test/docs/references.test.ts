@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { MANUAL_PAGES } from './pages.ts';
 
 const root = join(import.meta.dirname, '..', '..', '..');
 const read = (path: string): string => readFileSync(join(root, path), 'utf8');
@@ -22,4 +23,10 @@ test('every source path on the architecture page exists', () => {
     paths?.filter((path) => !existsSync(join(root, path))),
     [],
   );
+});
+
+test('every recipe that loads a dump keeps the comments that hold TTLs and AUTO_RANDOM', () => {
+  const loads = MANUAL_PAGES.flatMap((page) => read(page).match(/^mysql .*<.*|\| mysql .*/gm) ?? []);
+  assert.ok(loads.length > 0);
+  for (const command of loads) assert.match(command, / --comments /);
 });
