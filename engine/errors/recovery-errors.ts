@@ -1,10 +1,19 @@
 /** The errors and warnings of FLASHBACK. Where TiDB has the same error, it has TiDB's number. */
 
-import { error, generalError } from './sql-error.ts';
+import { error, generalError, type SqlError } from './sql-error.ts';
 
 const RESTORE_FROM_BACKUP_HINT = 'Restore it from a backup';
 
 export const recoveryErrors = {
+  /** `denial` is the error that the account would have got at the earlier time. */
+  deniedAtThatTime: ({ errno, sqlState, message }: SqlError) =>
+    error(errno, sqlState, `${message} at the requested time. Reading the past needs the privilege both now and then`),
+  routineChangedSince: (routine: string) =>
+    error(
+      1370,
+      '42000',
+      `Routine '${routine}' cannot read the requested time with its definer's privileges, because it was not defined the same way then`,
+    ),
   notInRecycleBin: (what: 'dropped/truncated table' | 'dropped database', name: string) =>
     generalError(
       1105,

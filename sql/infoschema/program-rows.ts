@@ -5,7 +5,7 @@ import { type DateTime, type FieldType, findTimeZone, stableTableId, type TimeZo
 import { returnTypeText } from '../execution/ddl/program-text.ts';
 import { declaredType } from '../planning/binder/bind-stored-call.ts';
 import { parsedProgram } from '../planning/binder/parsed-program.ts';
-import { mayReadRoutineBody, seesRoutine } from '../schema/privilege/program-privileges.ts';
+import { seesRoutine } from '../schema/privilege/program-privileges.ts';
 import type { ProgramInfo, ProgramKind, TriggerInfo } from '../statement/program-info.ts';
 import type { StatementAccess } from '../statement/statement-access.ts';
 import { TYPE_COLUMNS } from './column-rows.ts';
@@ -97,7 +97,7 @@ function* routines(context: VirtualContext): Generator<VirtualRow> {
       ROUTINE_TYPE: kind.toUpperCase(),
       ...typeColumns(returnedType(program)),
       ROUTINE_BODY: 'SQL',
-      ROUTINE_DEFINITION: mayReadRoutineBody(access, program) ? body : null,
+      ROUTINE_DEFINITION: access.seesRoutineBodiesOf(program.definer) ? body : null,
       EXTERNAL_LANGUAGE: 'SQL',
       PARAMETER_STYLE: 'SQL',
       IS_DETERMINISTIC: routine?.isDeterministic === true ? 'YES' : 'NO',

@@ -3,19 +3,17 @@
 import { MICROS_PER_MS, physicalMsOf } from '../../base/index.ts';
 import type { DateTime } from '../../engine/index.ts';
 import { readRetention } from '../../tikv-lite/index.ts';
-import { listRecycled, oldestRecoverable, type RecycledObject } from '../schema/catalog/recycle-bin.ts';
+import { listRecycled, oldestRecoverable, readableEntries } from '../schema/catalog/recycle-bin.ts';
 import { type RowProviders, type VirtualContext, type VirtualRow, zonedTime } from './virtual-rows.ts';
 
-/** An account sees only the objects that it could read as a whole. */
 async function recycleBin({ server, statement: { access, evaluation } }: VirtualContext): Promise<VirtualRow[]> {
   const { storage, clockHistory } = server;
-  const mayRead = ({ database, table }: RecycledObject): boolean =>
-    table === undefined
-      ? access.hasDatabasePrivilege(database, 'SELECT')
-      : access.tablePrivileges(database, table).has('SELECT');
   const { lifeMs } = await readRetention(storage);
   const reader = storage.snapshot(await storage.currentTs());
-  const entries = await listRecycled(reader, await oldestRecoverable(storage), mayRead);
+  const entries = await readableEntries(
+    await listRecycled(reader, await oldestRecoverable(storage), () => true),
+    access,
+  );
   const time = (ms: number): DateTime | null =>
     zonedTime((ms - clockHistory.skew.largeSkewMs) * MICROS_PER_MS, evaluation.timeZone);
   return entries.map(({ database, table, statement, ts, rows }) => ({

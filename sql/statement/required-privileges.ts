@@ -33,6 +33,8 @@ export interface DatabaseRequirement {
   readonly privileges: readonly string[];
   /** `database` is a pattern of GRANT, and the privileges must be held on every database that it matches. */
   readonly isPattern?: true;
+  /** See `ViewRequirement`. */
+  readonly isOnlyNow?: true;
   /** See `TableRequirement`. */
   readonly waivedByTemporary?: string;
 }
@@ -155,6 +157,8 @@ export interface ViewRequirement {
   readonly needs: readonly PrivilegeRequirement[];
   /** For EXPLAIN, the invoker needs SHOW VIEW and the privileges on all underlying objects (error 1345). */
   readonly isExplained?: true;
+  /** In a read of the past, the account need not have met it at that time. */
+  readonly isOnlyNow?: true;
 }
 
 export type PrivilegeRequirement =

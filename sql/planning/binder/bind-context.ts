@@ -257,7 +257,7 @@ export class BindContext {
     outer.needs.push({ kind: 'view', ...view, needs });
     // A grant on today's view says nothing about what an earlier definition showed.
     if (this.#isViewRedefined(view.database, view.view))
-      this.#invokerPrivileges.push({ kind: 'view', ...view, definer: undefined, needs });
+      this.#invokerPrivileges.push({ kind: 'view', ...view, definer: undefined, needs, isOnlyNow: true });
     return this.#withEnvironment({ ...outer, ...settings, needs, catalog: outer.catalog.withoutTemporaryTables }, bind);
   }
 
@@ -278,7 +278,12 @@ export class BindContext {
   /** A grant on a view does not cover the table that had its name earlier, whose columns or rows the view may be there to hide. */
   requireReplacedTableAccess(table: PrivilegeTargetTable | undefined): void {
     if (table !== undefined && this.#isViewRedefined(table.database, table.table))
-      this.#invokerPrivileges.push({ kind: 'database', database: table.database, privileges: ['SELECT'] });
+      this.#invokerPrivileges.push({
+        kind: 'database',
+        database: table.database,
+        privileges: ['SELECT'],
+        isOnlyNow: true,
+      });
   }
 
   /** Runs `bind` with the tables and views of an earlier time. */

@@ -7,7 +7,7 @@
  * one of them commits, and `discarded-ranges.ts` destroys ranges only after it has.
  */
 
-import type { Key, Ts } from '../../../base/index.ts';
+import { groupBy, type Key, type Ts } from '../../../base/index.ts';
 import {
   maxPossibleSafePoint,
   type Reader,
@@ -19,6 +19,7 @@ import { decodeRecord, encodeRecord } from '../../metadata/json-records.ts';
 import { recycleBin, recycleBinKey } from '../../metadata/meta-keys.ts';
 import { inTransaction } from '../../metadata/metadata-transaction.ts';
 import { pagesOf } from '../../metadata/range-scans.ts';
+import type { StatementAccess } from '../../statement/statement-access.ts';
 
 export interface RecycledObject {
   /** The id of the table or database. */
@@ -62,6 +63,24 @@ export async function listRecycled(
   for await (const page of pagesOf(scanner))
     found.push(...page.map(({ value }) => decode(value)).filter((entry) => entry.ts >= oldest && isWanted(entry)));
   return found.sort((a, b) => Number(b.ts - a.ts));
+}
+
+/** Returns the entries that the account may know of: those that it could read as a whole, both now and at their time. */
+export async function readableEntries(
+  entries: readonly RecycledObject[],
+  access: StatementAccess,
+): Promise<readonly RecycledObject[]> {
+  const mayRead = (reader: StatementAccess, { database, table }: RecycledObject): boolean =>
+    table === undefined
+      ? reader.hasDatabasePrivilege(database, 'SELECT')
+      : reader.tablePrivileges(database, table).has('SELECT');
+  const readable: RecycledObject[] = [];
+  const candidates = entries.filter((entry) => mayRead(access, entry));
+  for (const [ts, together] of groupBy(candidates, (entry) => entry.ts)) {
+    const atDrop = await access.at(ts);
+    for (const entry of together) if (mayRead(atDrop, entry)) readable.push(entry);
+  }
+  return readable;
 }
 
 /** Deletes the entries up to `upTo`. Once it has returned, no FLASHBACK of them can commit. Throws TransactionError. */

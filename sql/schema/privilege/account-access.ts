@@ -9,15 +9,17 @@
  * lookup.
  */
 
+import type { Ts } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import type { PrivilegeRequirement, RoutineName } from '../../statement/required-privileges.ts';
-import type { StatementAccess } from '../../statement/statement-access.ts';
-import { type Account, type AccountStore, accountName } from './account-store.ts';
+import { type Account, type Accounts, accountName, identityOf, NO_ACCOUNTS, newAccount } from './account-store.ts';
 import { checkPrivilege, hasRoutinePrivilege, type Principal } from './check-privilege.ts';
 import { globalPrivileges, type Privileges } from './granted.ts';
+import { PastAccess } from './past-access.ts';
 import { COLUMN_PRIVILEGES, GRANT_OPTION, isStaticPrivilege } from './privilege-names.ts';
 import { ALL_TABLE_PRIVILEGES, EffectivePrivileges } from './rights.ts';
 import { grantedRoles, type RoleSettings, roleListText, rolesAtLogin, withInherited } from './roles.ts';
+import type { PastScope, SessionAccess } from './session-access.ts';
 import { isInformationSchema, isReadableByAll, isVisibleToAll } from './system-tables.ts';
 
 interface CurrentDatabase {
@@ -25,28 +27,13 @@ interface CurrentDatabase {
   readonly privileges: Privileges;
 }
 
-/** The privileges of a session, and the operations other than GRANT that change them. */
-export interface SessionAccess extends StatementAccess {
-  /** Checks that the session may USE the database. Throws 1044. */
-  checkDatabase(database: string): void;
-  /** Called on USE. It captures the privileges on the database, which then apply until the next USE. */
-  setCurrentDatabase(database: string): void;
-  /**
-   * Implements SET ROLE. Roles are given as user@host, and undefined means DEFAULT. Throws 3530 for a role that is not
-   * granted.
-   */
-  activateRoles(roles: readonly string[] | undefined): void;
-  roleText(): string;
-  /** Returns whether the privilege is held at any level, on any object. */
-  holdsAnywhere(privilege: string): boolean;
-}
-
 export class AccountAccess implements SessionAccess, Principal {
   readonly account: string;
   readonly user: string;
   readonly host: string;
   readonly clientHost: string;
-  readonly #store: AccountStore;
+  readonly #store: Accounts;
+  readonly #identity: string;
   readonly #settings: RoleSettings;
   /** The global privileges. The static ones are as of login or the last SET ROLE. */
   #globalPrivileges: Privileges;
@@ -58,8 +45,9 @@ export class AccountAccess implements SessionAccess, Principal {
   #passedChecks = new WeakSet<readonly PrivilegeRequirement[]>();
 
   /** `clientHost` is the client's host as shown in error messages. */
-  constructor(store: AccountStore, account: Account, clientHost: string, settings: RoleSettings) {
+  constructor(store: Accounts, account: Account, clientHost: string, settings: RoleSettings) {
     this.#store = store;
+    this.#identity = identityOf(account);
     this.#settings = settings;
     this.#accountStoreGeneration = store.generation;
     this.#globalPrivileges = globalPrivileges([account]);
@@ -75,6 +63,20 @@ export class AccountAccess implements SessionAccess, Principal {
     if (this.#passedChecks.has(needs)) return;
     for (const need of needs) checkPrivilege(need, this, this.#store);
     this.#passedChecks.add(needs);
+  }
+
+  /** In the past, the account has every role that it could have activated. */
+  async at(ts: Ts, scope?: PastScope): Promise<SessionAccess> {
+    if (this.hasGlobalPrivilege('SELECT')) return this;
+    const accounts = await this.#store.at(ts);
+    const mandatory = await this.#settings.mandatoryRolesAt(ts);
+    const settings = { ...this.#settings, mandatoryRoles: () => mandatory, activatesAll: () => true };
+    const account = accounts.getByIdentity(this.#identity);
+    const earlier =
+      account === undefined
+        ? new AccountAccess(NO_ACCOUNTS, newAccount(this.user, this.host), this.clientHost, settings)
+        : new AccountAccess(accounts, account, this.clientHost, settings);
+    return new PastAccess(this, earlier, ts, scope);
   }
 
   // ---- roles and databases --------------------------------------------------------------------------------------------
@@ -187,6 +189,11 @@ export class AccountAccess implements SessionAccess, Principal {
     );
   }
 
+  seesRoutineBodiesOf(definer: string): boolean {
+    const isOwn = definer === this.account && this.#store.getByName(definer) !== undefined;
+    return isOwn || this.hasGlobalPrivilege('SELECT', 'SHOW_ROUTINE');
+  }
+
   tablePrivileges(database: string, table: string): Privileges {
     return this.rights.onWholeTable({ database, table, inDatabase: this.databasePrivileges(database) });
   }
@@ -210,12 +217,14 @@ export const fullAccess: SessionAccess = {
   grantedRoles: () => [],
   roleText: () => 'NONE',
   check: () => undefined,
+  at: async () => fullAccess,
   hasGlobalPrivilege: () => true,
   hasDatabasePrivilege: () => true,
   holdsAnywhere: () => true,
   holdsOnRoutine: () => true,
   seesDatabase: () => true,
   seesTable: () => true,
+  seesRoutineBodiesOf: () => true,
   tablePrivileges: () => ALL_TABLE_PRIVILEGES,
   columnPrivileges: () => COLUMN_PRIVILEGES,
 };

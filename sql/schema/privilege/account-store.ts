@@ -10,6 +10,7 @@ import {
   type Key,
   keyOf,
   keyToBytes,
+  LruCache,
   NO_TS,
   prefixRange,
   reportIfBug,
@@ -78,6 +79,8 @@ export interface FormerPassword {
 }
 
 export interface Account {
+  /** Tells the account from earlier ones of its name, and survives RENAME USER. See `identityOf`. */
+  readonly id?: string;
   readonly user: string;
   readonly host: string;
   readonly plugin: AccountCredentials['plugin'];
@@ -131,6 +134,8 @@ export interface RoleGrant {
 
 const PREFIX = 'mshoal:account:';
 const MAX_ACCOUNTS = 1_000_000;
+/** The number of earlier states of the accounts that are cached for reads of the past. */
+const MAX_CACHED_VERSIONS = 4;
 
 export function accountName(user: string, host: string): string {
   return `${user}@${host}`;
@@ -139,6 +144,11 @@ export function accountName(user: string, host: string): string {
 export function splitAccountName(name: string): readonly [user: string, host: string] {
   const at = name.lastIndexOf('@');
   return [name.slice(0, at), name.slice(at + 1)];
+}
+
+/** The accounts that earlier versions created have no id. */
+export function identityOf({ id, user, host }: Account): string {
+  return id ?? accountName(user, host);
 }
 
 function keyFor(name: string): Key {
@@ -188,12 +198,29 @@ function versionText(value: Uint8Array | undefined): string {
   return Buffer.from(value ?? []).toString('latin1');
 }
 
+/** What privilege checks read of the accounts, at the present or an earlier time. */
+export interface Accounts
+  extends Pick<AccountStore, 'generation' | 'get' | 'getByName' | 'getByIdentity' | 'matchingAccounts'> {
+  at(ts: Ts): Promise<Accounts>;
+}
+
+export const NO_ACCOUNTS: Accounts = {
+  generation: 0,
+  get: () => undefined,
+  getByName: () => undefined,
+  getByIdentity: () => undefined,
+  matchingAccounts: () => [],
+  at: async () => NO_ACCOUNTS,
+};
+
 export class AccountStore {
   #lease: AccountsLease | undefined;
   readonly #storage: Storage;
   #accounts = new Map<string, Account>();
   /** Most specific host first, as MySQL sorts its user table. */
   #byUser = new Map<string, readonly Account[]>();
+  #byIdentity: Map<string, Account> | undefined;
+  readonly #earlierVersions = new LruCache<string, Accounts>(MAX_CACHED_VERSIONS);
   #version = '';
   #readTs = NO_TS;
   #lastChange: Promise<unknown> = Promise.resolve();
@@ -217,7 +244,22 @@ export class AccountStore {
 
   /** Reloads all accounts, as for FLUSH PRIVILEGES. */
   async reload(): Promise<void> {
-    const ts = await this.#storage.currentTs();
+    await this.#load(await this.#storage.currentTs());
+  }
+
+  /** Returns the accounts as they were at `ts`. Throws TransactionError 'snapshot-too-old'. */
+  async at(ts: Ts): Promise<Accounts> {
+    const version = versionText(await this.#storage.snapshot(ts).get(accountsVersionKey));
+    const known = this.#earlierVersions.get(version);
+    if (known !== undefined) return known;
+    const earlier = new AccountStore(this.#storage);
+    if (version === this.#version) earlier.#adopt(this.#accounts, version, ts);
+    else await earlier.#load(ts);
+    this.#earlierVersions.set(version, earlier);
+    return earlier;
+  }
+
+  async #load(ts: Ts): Promise<void> {
     const reader = this.#storage.snapshot(ts);
     const version = await reader.get(accountsVersionKey);
     const accounts = new Map<string, Account>();
@@ -240,6 +282,7 @@ export class AccountStore {
     for (const list of byUser.values()) list.sort((left, right) => hostRank(left.host) - hostRank(right.host));
     this.#accounts = accounts;
     this.#byUser = byUser;
+    this.#byIdentity = undefined;
     this.#generation++;
   }
 
@@ -266,6 +309,11 @@ export class AccountStore {
   /** The account `user@host`. */
   getByName(name: string): Account | undefined {
     return this.#accounts.get(name);
+  }
+
+  getByIdentity(identity: string): Account | undefined {
+    this.#byIdentity ??= new Map([...this.#accounts.values()].map((account) => [identityOf(account), account]));
+    return this.#byIdentity.get(identity);
   }
 
   /**
@@ -325,11 +373,12 @@ export class AccountStore {
       const accounts = new Map(this.#accounts);
       const edited = await edit();
       const version = String(transaction.startTs);
-      for (const [name, account] of edited.changes) {
-        if (account === undefined) {
+      for (const [index, [name, changed]] of edited.changes.entries()) {
+        if (changed === undefined) {
           accounts.delete(name);
           transaction.delete(keyFor(name));
         } else {
+          const account = accounts.has(name) ? changed : { id: `${version}.${index}`, ...changed };
           accounts.set(name, account);
           transaction.put(keyFor(name), Buffer.from(JSON.stringify(account), 'utf8'));
         }

@@ -16,7 +16,7 @@ import type {
   TableRequirement,
   ViewRequirement,
 } from '../../statement/required-privileges.ts';
-import { type Account, type AccountStore, accountName, splitAccountName } from './account-store.ts';
+import { type Account, type Accounts, accountName, splitAccountName } from './account-store.ts';
 import { globalPrivileges, type Privileges } from './granted.ts';
 import { routineObjectName } from './grants.ts';
 import {
@@ -43,7 +43,7 @@ export interface Principal {
   databasePrivileges(database: string): Privileges;
 }
 
-type Check<Need> = (need: Need, holder: Principal, store: AccountStore) => void;
+type Check<Need> = (need: Need, holder: Principal, store: Accounts) => void;
 
 const CHECKS: { readonly [Need in PrivilegeRequirement as Need['kind']]: Check<Need> } = {
   global: checkGlobal,
@@ -66,7 +66,7 @@ const CHECKS: { readonly [Need in PrivilegeRequirement as Need['kind']]: Check<N
   },
 };
 
-export function checkPrivilege(need: PrivilegeRequirement, holder: Principal, store: AccountStore): void {
+export function checkPrivilege(need: PrivilegeRequirement, holder: Principal, store: Accounts): void {
   (CHECKS[need.kind] as Check<PrivilegeRequirement>)(need, holder, store);
 }
 
@@ -97,7 +97,7 @@ function checkGlobal({ anyOf, isAllOf, orOnSystem, named, isForXa }: GlobalRequi
 function checkAllGlobalPrivileges(
   { privileges, isDynamic }: AllGlobalRequirement,
   holder: Principal,
-  store: AccountStore,
+  store: Accounts,
 ): void {
   const { global } = holder.rights;
   if (privileges.every((name) => (isDynamic === true ? mayGrant(global, name) : global.has(name)))) return;
@@ -112,7 +112,7 @@ function mayGrant(global: Privileges, dynamic: string): boolean {
 }
 
 /** As at login, the message says whether a password was used. */
-function accessDenied({ user, host, clientHost }: Principal, store: AccountStore): SqlError {
+function accessDenied({ user, host, clientHost }: Principal, store: Accounts): SqlError {
   return sqlErrors.accessDenied(user, clientHost, (store.get(user, host)?.authentication ?? '') !== '');
 }
 
@@ -185,7 +185,7 @@ function checkRoutine(need: RoutineRequirement, holder: Principal): void {
 /* ------------------------------------------------------------------ accounts */
 
 /** An account with SYSTEM_USER is changed only by others that have it. */
-function checkSystemUser(account: string | undefined, { rights }: Principal, store: AccountStore): void {
+function checkSystemUser(account: string | undefined, { rights }: Principal, store: Accounts): void {
   const target = account === undefined ? undefined : store.getByName(account);
   if (target === undefined || rights.global.has('SYSTEM_USER')) return;
   if (globalPrivileges([target]).has('SYSTEM_USER')) throw sqlErrors.specificAccessDenied('SYSTEM_USER');
@@ -194,7 +194,7 @@ function checkSystemUser(account: string | undefined, { rights }: Principal, sto
 function checkAccount(
   { account, anyOf, orOnSystem, mayBeOwn, ifUnlocked }: AccountRequirement,
   holder: Principal,
-  store: AccountStore,
+  store: Accounts,
 ): void {
   const isOwn = account === undefined || account === accountName(holder.user, holder.host);
   if (isOwn && mayBeOwn) return;
@@ -205,7 +205,7 @@ function checkAccount(
   if (!isOwn) checkSystemUser(account, holder, store);
 }
 
-function checkDefiner({ account }: DefinerRequirement, holder: Principal, store: AccountStore): void {
+function checkDefiner({ account }: DefinerRequirement, holder: Principal, store: Accounts): void {
   if (account === accountName(holder.user, holder.host)) return;
   checkGlobal(
     { kind: 'global', anyOf: ['SUPER', 'SET_USER_ID', 'SET_ANY_DEFINER'], named: 'SUPER or SET_USER_ID' },
@@ -216,7 +216,7 @@ function checkDefiner({ account }: DefinerRequirement, holder: Principal, store:
   checkSystemUser(account, holder, store);
 }
 
-function checkRoleAdmin({ roles }: RoleAdminRequirement, holder: Principal, store: AccountStore): void {
+function checkRoleAdmin({ roles }: RoleAdminRequirement, holder: Principal, store: Accounts): void {
   const { global } = holder.rights;
   const own = store.get(holder.user, holder.host)?.roles ?? [];
   const administers = (role: string | undefined): boolean =>
@@ -235,7 +235,7 @@ function checkRoleAdmin({ roles }: RoleAdminRequirement, holder: Principal, stor
  * Checks a view's query against its definer or the invoker. A failure is reported as an invalid view, so that it
  * reveals nothing about the query.
  */
-function checkView(need: ViewRequirement, holder: Principal, store: AccountStore): void {
+function checkView(need: ViewRequirement, holder: Principal, store: Accounts): void {
   const { database, view, definer, needs } = need;
   const inner = definer === undefined ? holder : definerOf(definer, holder, store);
   try {
@@ -246,7 +246,7 @@ function checkView(need: ViewRequirement, holder: Principal, store: AccountStore
   if (need.isExplained === true) checkExplainOfView(need, holder, store);
 }
 
-function checkExplainOfView({ database, view, needs }: ViewRequirement, holder: Principal, store: AccountStore): void {
+function checkExplainOfView({ database, view, needs }: ViewRequirement, holder: Principal, store: Accounts): void {
   try {
     checkTable({ kind: 'table', database, table: view, privileges: ['SHOW VIEW'] }, holder);
     for (const need of needs) checkPrivilege(need, holder, store);
@@ -257,7 +257,7 @@ function checkExplainOfView({ database, view, needs }: ViewRequirement, holder: 
 
 const NO_SUCH_DEFINER = 1449;
 
-function definerOf(definer: string, invoker: Principal, store: AccountStore): Principal {
+function definerOf(definer: string, invoker: Principal, store: Accounts): Principal {
   const account = store.getByName(definer);
   if (account === undefined) {
     const { global } = invoker.rights;
@@ -270,7 +270,7 @@ function definerOf(definer: string, invoker: Principal, store: AccountStore): Pr
 }
 
 /** Returns the account's privileges with the roles that a login would activate. */
-function principalFor(account: Account, store: AccountStore): Principal {
+function principalFor(account: Account, store: Accounts): Principal {
   const active = account.defaultRoles.filter((name) => account.roles.some(({ role }) => role === name));
   const rights = new EffectivePrivileges({ own: [account], roles: withInherited(store, active) });
   const { user, host } = account;

@@ -27,17 +27,12 @@ export function definerPrivileges(program: ProgramInfo, table: string | undefine
     : [routinePrivilege({ type: kind, database, name }, 'EXECUTE', program)];
 }
 
-/** Whether the account may read the body of a routine. */
-export function mayReadRoutineBody(access: StatementAccess, { definer }: ProgramInfo): boolean {
-  return definer === access.account || access.hasGlobalPrivilege('SELECT', 'SHOW_ROUTINE');
-}
-
 /** Whether the account may know that a routine exists. */
 export function seesRoutine(access: StatementAccess, program: ProgramInfo): boolean {
   const { kind, database, name } = program;
   if (kind !== 'procedure' && kind !== 'function') return false;
   return (
-    mayReadRoutineBody(access, program) ||
+    access.seesRoutineBodiesOf(program.definer) ||
     access.hasDatabasePrivilege(database, 'CREATE ROUTINE') ||
     ['EXECUTE', 'ALTER ROUTINE'].some((privilege) => access.holdsOnRoutine({ type: kind, database, name }, privilege))
   );

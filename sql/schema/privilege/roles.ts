@@ -1,13 +1,16 @@
 /** Roles: which ones an account has, which a login activates, and how they inherit from each other. */
 
+import type { Ts } from '../../../base/index.ts';
 import { quoteAccount } from '../../../parser/index.ts';
-import type { Account, AccountStore } from './account-store.ts';
+import type { Account, Accounts } from './account-store.ts';
 import { globalPrivileges } from './granted.ts';
 
 /** The current values of the server's role variables. */
 export interface RoleSettings {
   /** mandatory_roles, which are granted to every account. */
   mandatoryRoles(): string;
+  /** The persisted value of mandatory_roles at an earlier time. Other values have no history. */
+  mandatoryRolesAt(ts: Ts): Promise<string>;
   /** activate_all_roles_on_login. */
   activatesAll(): boolean;
 }
@@ -45,7 +48,7 @@ export function rolesAtLogin(account: Account, settings: RoleSettings): readonly
 }
 
 /** The accounts of these roles and of the roles granted to them. */
-export function withInherited(store: AccountStore, roles: readonly string[]): readonly Account[] {
+export function withInherited(store: Accounts, roles: readonly string[]): readonly Account[] {
   const reached = new Map<string, Account>();
   const pending = [...roles];
   for (let name = pending.pop(); name !== undefined; name = pending.pop()) {
@@ -58,7 +61,7 @@ export function withInherited(store: AccountStore, roles: readonly string[]): re
 }
 
 /** Whether the role holds SYSTEM_USER, itself or through another role. */
-export function isSystemRole(store: AccountStore, role: string): boolean {
+export function isSystemRole(store: Accounts, role: string): boolean {
   return globalPrivileges(withInherited(store, [role])).has('SYSTEM_USER');
 }
 

@@ -18,6 +18,7 @@ import { areReadEngines } from '../../planning/plan/read-engines.ts';
 import { isClientCharset } from '../../protocol/mysql/messages/client-charset.ts';
 import { reportIgnored } from '../../statement/compatibility.ts';
 import { conflictsWithFixedSetting } from '../replication/binlog-variables.ts';
+import { readChosenHere } from '../state/past-privileges.ts';
 import type { Session, SessionWith } from '../state/session.ts';
 import { snapshotTimestamp } from '../state/stale-reads.ts';
 import { GC_LIFE_TIME, gcLifeTimeValue, storeGcSetting } from '../variables/gc-settings.ts';
@@ -258,7 +259,7 @@ async function storeInSession(
   if (name === 'tidb_snapshot') {
     if (session.transaction.inTransaction) throw sqlErrors.invalidAsOf("as of timestamp can't be set in transaction.");
     const ts = await snapshotTimestamp(session, value);
-    state.snapshot = ts === undefined ? undefined : { origin: 'tidb_snapshot', ts };
+    state.snapshot = ts === undefined ? undefined : readChosenHere(session, 'tidb_snapshot', ts);
   }
   state.variables.set(definition, value);
   setLinkedVariables(session, name, value);

@@ -13,6 +13,7 @@ import {
 import { TransactionError } from '../../../tikv-lite/index.ts';
 import { putBinlogMetadata } from '../../schema/catalog/binlog-records.ts';
 import type { IsolationLevel } from '../../statement/isolation-level.ts';
+import { readChosenHere } from '../state/past-privileges.ts';
 import type { ResultDestination, Session, SessionWith } from '../state/session.ts';
 import { timestampOf } from '../state/stale-reads.ts';
 import { transactionFailure } from '../state/transaction-errors.ts';
@@ -73,7 +74,11 @@ async function startStaleRead(
 ): Promise<void> {
   const ts = await timestampOf(session, time, { source, parameters: [] });
   await commitAndUnlock(session);
-  await session.transaction.start({ readOnly: true, snapshot: false, past: { origin: 'transaction', ts } });
+  await session.transaction.start({
+    readOnly: true,
+    snapshot: false,
+    past: readChosenHere(session, 'transaction', ts),
+  });
   session.ok(answer);
 }
 
@@ -168,7 +173,7 @@ async function setTransaction(session: AssigningSession, statement: SetTransacti
     const characteristics = {
       ...(isolation === undefined ? {} : { isolation }),
       ...(readOnly === undefined ? {} : { readOnly }),
-      ...(ts === undefined ? {} : { past: { origin: 'transaction', ts } as const }),
+      ...(ts === undefined ? {} : { past: readChosenHere(session, 'transaction', ts) }),
     };
     session.transaction.setNext(characteristics);
     return;

@@ -26,9 +26,10 @@ import { literalValues } from '../plan-cache/statement-literals.ts';
 import { CapturingWriter } from '../state/capture.ts';
 import { hasByteAtLeast } from '../state/client-text.ts';
 import { MAX_REPLANS } from '../state/limits.ts';
+import { accessForPast } from '../state/past-privileges.ts';
 import type { PlanRunner } from '../state/plan-runner.ts';
 import type { ResultDestination, SessionWith } from '../state/session.ts';
-import { hasAsOfClause, historicalReadOf, sourceTimestamp } from '../state/stale-reads.ts';
+import { accessForSource, hasAsOfClause, historicalReadOf, sourceTimestamp } from '../state/stale-reads.ts';
 import { hasIgnoreModifier, isLong, statementKindOf } from '../state/statement-kinds.ts';
 import { timeZoneOf } from '../variables/time-zone.ts';
 import { requireVariable } from '../variables/variable-definition.ts';
@@ -331,7 +332,9 @@ export class PlannedStatements {
     if (sourceTs !== undefined) {
       return this.#writeFromStaleRead(sourceTs, async (past) => {
         const request = { ...newRequest(), past };
-        await run(await plans.runPlanner(request, () => plans.planner.plan(statement, source, request)));
+        await this.#session.withAccess(await accessForSource(this.#session, statement, sourceTs), async () =>
+          run(await plans.runPlanner(request, () => plans.planner.plan(statement, source, request))),
+        );
       });
     }
     const past = await historicalReadOf(this.#session, statement, { source, parameters });
@@ -342,11 +345,13 @@ export class PlannedStatements {
       return this.#retryOnSchemaChange(done, () => this.#runStaleRead(prepared, parameters, answer));
     }
     const schema = await planner.catalog.snapshotAt(past.ts);
-    const plan = await plans.runPlanner(request, () => planner.planAt(statement, source, request, schema));
-    if (plan.isWrite) throw sqlErrors.cantExecuteInReadOnlyTransaction();
-    // With tidb_read_staleness, information_schema keeps describing the present, as SHOW does.
-    const described = statements.described ?? (past.origin === 'tidb_read_staleness' ? undefined : schema);
-    await transaction.mode.withHistoricalRead(past, () => statements.withDescribedSchema(described, () => run(plan)));
+    await this.#session.withAccess(await accessForPast(this.#session, past, schema), async () => {
+      const plan = await plans.runPlanner(request, () => planner.planAt(statement, source, request, schema));
+      if (plan.isWrite) throw sqlErrors.cantExecuteInReadOnlyTransaction();
+      // With tidb_read_staleness, information_schema keeps describing the present, as SHOW does.
+      const described = statements.described ?? (past.origin === 'tidb_read_staleness' ? undefined : schema);
+      await transaction.mode.withHistoricalRead(past, () => statements.withDescribedSchema(described, () => run(plan)));
+    });
   }
 
   /** Runs a write that reads some tables as they were at `ts`. Garbage collection keeps that time until it ends. */

@@ -94,7 +94,7 @@ async function applyOrSkip(
  */
 async function undoIfOvertaken(session: Session): Promise<boolean> {
   const { gtidNext, programs, transaction, xa } = session;
-  if (programs.running.length > 0 || xa.branch !== undefined) return false;
+  if (programs.calls.length > 0 || xa.branch !== undefined) return false;
   if (!(await gtidNext.skipIfExecuted().catch(recoverWith(() => false)))) return false;
   const { inTransaction } = transaction;
   await transaction.rollback();

@@ -30,7 +30,7 @@ export class SqlSessionFactory implements SessionFactory<ClientSession> {
 
   constructor(server: ServerContext) {
     this.#server = server;
-    this.#roleSettings = roleSettings(server.globals);
+    this.#roleSettings = roleSettings(server);
     this.loaded = new LoadedAccounts(server, this.#roleSettings);
   }
 

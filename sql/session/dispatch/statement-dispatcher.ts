@@ -9,7 +9,6 @@ import {
   chain,
   isPromise,
   runSteps,
-  type Ts,
   type ValueOrPromise,
   withFinally,
   yieldNow,
@@ -46,10 +45,12 @@ import { textWithValues, trimmedText } from '../state/binlog-metadata.ts';
 import { CapturingWriter } from '../state/capture.ts';
 import { unpreparedParseOptions } from '../state/client-text.ts';
 import { LONG_STATEMENT_BYTES } from '../state/limits.ts';
+import { accessForPast } from '../state/past-privileges.ts';
 import type { StatementRunner } from '../state/runners.ts';
 import type { FullSession, ResultDestination } from '../state/session.ts';
 import { checkAllowedInStaleRead } from '../state/stale-reads.ts';
 import { hasEffectBeyondSession, isLong } from '../state/statement-kinds.ts';
+import type { HistoricalRead } from '../state/transaction-mode.ts';
 import { readOnlyServerError } from '../variables/read-only.ts';
 import { runCommand } from './command-handlers.ts';
 import { PlannedStatements } from './planned-statements.ts';
@@ -178,18 +179,20 @@ export class StatementDispatcher implements StatementRunner {
         this.authorize(statement);
         return runCommand(session, statement, source, answer);
       };
-      const ts = readsSchema(statement) && !traits.keepsDiagnostics ? session.transaction.mode.past?.ts : undefined;
-      return ts === undefined ? run() : this.#withSchemaAt(ts, run);
+      const past = readsSchema(statement) && !traits.keepsDiagnostics ? session.transaction.mode.past : undefined;
+      return past === undefined ? run() : this.#runInPast(past, run);
     });
   }
 
-  /** Runs a command, and its privilege check, with names that refer to the schema at `ts`. */
-  async #withSchemaAt(ts: Ts, run: () => ValueOrPromise<void>): Promise<void> {
+  /** Runs a command, and its privilege check, with the names and privileges of an earlier time. */
+  async #runInPast(past: HistoricalRead, run: () => ValueOrPromise<void>): Promise<void> {
     const { plans } = this.#session;
     const current = plans.planner;
-    plans.planner = current.withSchema(await current.catalog.snapshotAt(ts));
+    const schema = await current.catalog.snapshotAt(past.ts);
+    const access = await accessForPast(this.#session, past, schema);
+    plans.planner = current.withSchema(schema);
     try {
-      await run();
+      await this.#session.withAccess(access, run);
     } finally {
       plans.planner = current;
     }
@@ -207,7 +210,7 @@ export class StatementDispatcher implements StatementRunner {
       session.process.countStatement(commandCounterOf(statement));
     const mayCommit = answer.more || hasEffectBeyondSession(statement, traits);
     if (mayCommit !== undefined) session.process.declareMayCommit(mayCommit);
-    const isCounted = limits?.checksEveryStatement === true && session.programs.running.length === 0;
+    const isCounted = limits?.checksEveryStatement === true && session.programs.calls.length === 0;
     if (isCounted && statement.kind !== 'execute') limits.checkAndCountStatement(statement);
     if (traits.keepsDiagnostics) return run();
     session.state.startDiagnostics();

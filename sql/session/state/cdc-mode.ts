@@ -4,7 +4,7 @@
  */
 
 import type { ConnectionIdentity } from '../../protocol/mysql/session-port.ts';
-import type { SessionAccess } from '../../schema/privilege/account-access.ts';
+import type { SessionAccess } from '../../schema/privilege/session-access.ts';
 import type { SessionVariables } from '../variables/variable-store.ts';
 
 /** These programs copy tables with the same kind of account, and their output may be loaded without its comments. */

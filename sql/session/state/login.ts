@@ -1,6 +1,6 @@
 /** The account that a session has authenticated as. It does not change while a stored program runs as its definer. */
 
-import type { SessionAccess } from '../../schema/privilege/account-access.ts';
+import type { SessionAccess } from '../../schema/privilege/session-access.ts';
 import type { AccountLimits } from './account-limits.ts';
 
 export interface Login {

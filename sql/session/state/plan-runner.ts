@@ -127,7 +127,7 @@ export class PlanRunner {
     run.namedTables = plan.namedTables;
     run.lockedTables = plan.lockedTables;
     const { selectLimit } = state;
-    const isInProgram = this.#session.programs.running.length > 0;
+    const isInProgram = this.#session.programs.calls.length > 0;
     const isForClient = !isInProgram && answer.isExpression !== true && answer.isInternal !== true;
     if (selectLimit < MAX_SELECT_LIMIT && kind === 'select' && plan.hasLimit !== true && isForClient) {
       run.selectLimit = selectLimit;

@@ -7,7 +7,7 @@ import type { LoadBatch } from '../../execution/dml/load-rows.ts';
 import type { ReplaySettings } from '../../execution/dml/replay-plan.ts';
 import type { BoundParameter } from '../../protocol/mysql/session-port.ts';
 import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
-import type { SessionAccess } from '../../schema/privilege/account-access.ts';
+import type { SessionAccess } from '../../schema/privilege/session-access.ts';
 import type { ReplayedRows } from '../../statement/event-decoder.ts';
 import type { ProgramInfo } from '../../statement/program-info.ts';
 import type { CachedPreparedStatement, PreparedStatement } from '../plan-cache/prepared-statements.ts';
@@ -51,9 +51,15 @@ export interface StatementRunner {
   authorize(statement: Statement): void;
 }
 
+export interface ProgramCall {
+  readonly program: ProgramInfo;
+  /** The privileges that were in effect before the program started. */
+  readonly caller: SessionAccess;
+}
+
 export interface ProgramRunner extends StoredProgramCallStack {
   /** The stored programs that are running, the innermost last. */
-  readonly running: ProgramInfo[];
+  readonly calls: ProgramCall[];
   /** The privileges of definers by account, each valid for one generation of the account store. */
   readonly definers: Map<string, { readonly generation: number; readonly access: SessionAccess }>;
 }

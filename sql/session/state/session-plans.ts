@@ -126,7 +126,7 @@ export class SessionPlans {
     try {
       const { host, tracer } = this.#session.server.env;
       // The plans of a program add up while it runs.
-      if (this.#session.programs.running.length > 0) requireHeap(host, STORED_PROGRAM_PLAN_BYTES);
+      if (this.#session.programs.calls.length > 0) requireHeap(host, STORED_PROGRAM_PLAN_BYTES);
       else relieveHeap(host);
       const made =
         tracer === undefined

@@ -4,11 +4,11 @@
  * it.
  */
 
-import { chain, type Env, type SchedulingGroup, type ValueOrPromise } from '../../../base/index.ts';
+import { chain, type Env, type SchedulingGroup, type ValueOrPromise, withFinally } from '../../../base/index.ts';
 import { type FieldType, forEachSequentially, SpillableRowBuffer, sqlErrors } from '../../../engine/index.ts';
 import type { ConnectionControl, ConnectionIdentity, ResultWriter } from '../../protocol/mysql/session-port.ts';
 import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
-import type { SessionAccess } from '../../schema/privilege/account-access.ts';
+import type { SessionAccess } from '../../schema/privilege/session-access.ts';
 import type { ChangeMetadata } from '../../statement/binlog-metadata.ts';
 import type { ReplicatedStep } from '../../statement/replica-progress.ts';
 import type { ExplicitSessionLocks } from '../../statement/statement-context.ts';
@@ -141,6 +141,15 @@ export class Session {
 
   get described(): CatalogSnapshot | undefined {
     return this.statements.described;
+  }
+
+  /** Calls `run` with these privileges in effect. */
+  withAccess<T>(access: SessionAccess, run: () => ValueOrPromise<T>): ValueOrPromise<T> {
+    const outer = this.access;
+    this.access = access;
+    return withFinally(run, () => {
+      this.access = outer;
+    });
   }
 
   checkKilled(): void {

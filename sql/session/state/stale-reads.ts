@@ -13,11 +13,14 @@ import {
   sqlErrors,
   type TypedValue,
 } from '../../../engine/index.ts';
-import { type Expression, quoteString, type Statement, treeNodes } from '../../../parser/index.ts';
+import { type BaseTable, type Expression, quoteString, type Statement, treeNodes } from '../../../parser/index.ts';
 import type { BoundParameter } from '../../protocol/mysql/session-port.ts';
 import { oldestRecoverable } from '../../schema/catalog/recycle-bin.ts';
+import { qualifiedTable } from '../../schema/privilege/read-tables.ts';
+import type { SessionAccess } from '../../schema/privilege/session-access.ts';
 import type { StatementTraits } from '../../statement/traits.ts';
 import { placeholdersOf } from './binlog-metadata.ts';
+import { readChosenHere } from './past-privileges.ts';
 import type { Session, SessionWith } from './session.ts';
 import type { HistoricalRead } from './transaction-mode.ts';
 
@@ -64,6 +67,15 @@ export async function sourceTimestamp(
   return ts;
 }
 
+/** Returns the privileges of a write that reads some tables at `ts`. Throws 1046. */
+export function accessForSource({ access, state }: Session, statement: Statement, ts: Ts): Promise<SessionAccess> {
+  const names =
+    statement.kind === 'flashback-to-timestamp'
+      ? statement.tables
+      : tablesWithAsOf(statement).map(({ table }) => table);
+  return access.at(ts, { tables: names.map((name) => qualifiedTable(name, state.database)) });
+}
+
 async function parseTso({ server }: Session, digits: string): Promise<Ts> {
   if (BigInt(digits) > (await server.storage.currentTs())) throw sqlErrors.readTimestampInFuture();
   return BigInt(digits) as Ts;
@@ -102,7 +114,7 @@ export async function historicalReadOf(
     if (transaction.inTransaction) throw sqlErrors.invalidAsOf("as of timestamp can't be set in transaction.");
     if (past?.origin === 'transaction')
       throw sqlErrors.invalidAsOf("can't use select as of while already set transaction as of");
-    return { origin: 'clause', ts: await commonAsOfTimestamp(session, times, sql) };
+    return readChosenHere(session, 'clause', await commonAsOfTimestamp(session, times, sql));
   }
   // A query in a trigger or function belongs to the transaction of the statement that invoked it.
   const isOwnTransaction = transaction.isAutocommit && locks.innerDepth === 0;
@@ -221,11 +233,15 @@ function mayContainTable(node: object): boolean {
   return expression.kind !== 'in-list' || !isPlain(expression.operand) || !expression.list.every(isPlain);
 }
 
-/** Returns the AS OF expressions of all tables, including those of subqueries. */
 function asOfExpressions(statement: Statement): Expression[] {
-  const times: Expression[] = [];
+  return tablesWithAsOf(statement).flatMap(({ asOf }) => asOf ?? []);
+}
+
+/** Returns the tables that have an AS OF clause, including those of subqueries. */
+function tablesWithAsOf(statement: Statement): BaseTable[] {
+  const tables: BaseTable[] = [];
   for (const node of treeNodes(statement, mayContainTable)) {
-    if ('asOf' in node && node.asOf !== undefined) times.push(node.asOf as Expression);
+    if ('asOf' in node && node.asOf !== undefined) tables.push(node as BaseTable);
   }
-  return times;
+  return tables;
 }

@@ -36,8 +36,6 @@ import type { ServerContext } from './server-context.ts';
 import { type EvaluatingSession, StatementEvaluation } from './statement-evaluation.ts';
 
 export interface StoredProgramCallStack {
-  /** The running programs, innermost last. */
-  readonly running: readonly ProgramInfo[];
   callFunction(run: StatementRun, program: ProgramInfo, args: readonly TypedValue[]): ValueOrPromise<Datum>;
   fireTriggers(
     run: StatementRun,

@@ -18,6 +18,8 @@ export interface HistoricalRead {
   /** What chose the time. The last two last for one statement, including the functions that it calls. */
   readonly origin: 'transaction' | 'tidb_snapshot' | 'clause' | 'tidb_read_staleness';
   readonly ts: Ts;
+  /** The `ProgramCall` of the stored program that chose the time, if one did. */
+  readonly chosenIn?: object | undefined;
 }
 
 export interface ModeSettings {

@@ -89,12 +89,12 @@ test('a grant on a view does not allow historical reads of an earlier object wit
     GRANT CREATE, INSERT ON d.copy TO u;
     CREATE VIEW d.same AS SELECT v FROM d.t; CREATE VIEW d.narrowed AS SELECT v FROM d.t; CREATE VIEW d.above AS SELECT v FROM d.narrowed`,
   );
+  for (const name of ['same', 'narrowed', 'above', 'replaced']) await run(root, `GRANT SELECT ON d.${name} TO u`);
   const [time] = await run(root, 'DO SLEEP(0.1); SET @t = NOW(3); DO SLEEP(0.1); SELECT @t');
   await run(
     root,
     'ALTER VIEW d.narrowed AS SELECT 0 AS v; DROP TABLE d.replaced; CREATE VIEW d.replaced AS SELECT 0 AS v',
   );
-  for (const name of ['same', 'narrowed', 'above', 'replaced']) await run(root, `GRANT SELECT ON d.${name} TO u`);
   const asUser = async (script: string) => run(await a.login('u'), script);
   const read = (name: string): string => `SELECT v FROM d.${name} AS OF TIMESTAMP '${time}'`;
   assert.deepEqual(await asUser(read('same')), ['1']);

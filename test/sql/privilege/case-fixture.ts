@@ -90,10 +90,15 @@ export class CaseFixture {
   }
 
   /** Builds what the case expects to find, and the account `u` with these privileges only. */
-  async prepare({ before = [] }: StatementCase, needs: readonly string[]): Promise<void> {
+  async prepare({ before = [], afterGrants = [] }: StatementCase, needs: readonly string[]): Promise<void> {
     if (this.#built !== before.join()) await this.run([...SCHEMA, ...before]);
     this.#built = before.join();
-    await this.run(['DROP USER IF EXISTS u@localhost', 'CREATE USER u@localhost', ...grantTexts(needs)]);
+    await this.run([
+      'DROP USER IF EXISTS u@localhost',
+      'CREATE USER u@localhost',
+      ...grantTexts(needs),
+      ...afterGrants,
+    ]);
   }
 
   /** Records how the statement of a case ended. */

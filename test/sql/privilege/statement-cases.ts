@@ -13,6 +13,8 @@ export interface StatementCase {
   readonly sql: string;
   /** Done by root beforehand. */
   readonly before?: readonly string[];
+  /** Done by root once the account has its privileges. */
+  readonly afterGrants?: readonly string[];
   /** Done by the account beforehand, in the same session. */
   readonly first?: readonly string[];
   /** The required privileges, each as `PRIVILEGE ON level`. Empty if any account may run the statement. */
@@ -911,7 +913,7 @@ const SERVER: readonly StatementCase[] = [
   {
     kind: 'flashback-table',
     sql: 'FLASHBACK TABLE d.t TO u',
-    before: ['TRUNCATE TABLE d.t'],
+    afterGrants: ['TRUNCATE TABLE d.t'],
     needs: ['SELECT ON d.t', 'DROP ON d.t', 'INSERT ON d.*', 'CREATE ON d.u'],
     refusal: onTable('SELECT, DROP', 't'),
     onlyHere: true,

@@ -17,7 +17,12 @@ import { discardedRangeKey, eventLastDueKey, recycleBinKey } from '../../../meta
 import type { SchemaEdit } from '../../../schema/catalog/catalog.ts';
 import { allTables } from '../../../schema/catalog/catalog-snapshot.ts';
 import type { Policies } from '../../../schema/catalog/policy-store.ts';
-import { listRecycled, oldestRecoverable, type RecycledObject } from '../../../schema/catalog/recycle-bin.ts';
+import {
+  listRecycled,
+  oldestRecoverable,
+  type RecycledObject,
+  readableEntries,
+} from '../../../schema/catalog/recycle-bin.ts';
 import { withTtlDisabled } from '../../../schema/catalog/table-ttl.ts';
 import { policiesOf, policyOf, withPolicy } from '../../../schema/placement/placed-table.ts';
 import type { ProgramInfo, ProgramKind } from '../../../statement/program-info.ts';
@@ -64,8 +69,11 @@ export class SchemaObjectRecovery {
     this.warnings.push(sqlErrors.recoveredDifferently(message));
   }
 
+  /** Finds only what the account may read. */
   async findInRecycleBin(isWanted: (entry: RecycledObject) => boolean): Promise<readonly RecycledObject[]> {
-    return listRecycled(this.schema.transaction, await oldestRecoverable(this.#context.catalog.storage), isWanted);
+    const { catalog, statement } = this.#context;
+    const found = await listRecycled(this.schema.transaction, await oldestRecoverable(catalog.storage), isWanted);
+    return readableEntries(found, statement.access);
   }
 
   addDatabase(before: DatabaseInfo, name: string): DatabaseInfo {

@@ -25,7 +25,7 @@ import type {
 import { unloggedMarker } from '../../../schema/catalog/binlog-records.ts';
 import { withOptions } from '../../../schema/privilege/account-options.ts';
 import type { AccountEdit } from '../../../schema/privilege/account-store.ts';
-import { type Account, accountName, newAccount } from '../../../schema/privilege/account-store.ts';
+import { type Account, accountName, identityOf, newAccount } from '../../../schema/privilege/account-store.ts';
 import {
   addGrant,
   checkGrantable,
@@ -295,7 +295,7 @@ function renameUsers(session: SessionWith<'accounts'>, statement: RenameUser, ch
       throw sqlErrors.cannotUser('RENAME USER', quotedName(session, from));
     }
     changes.set(keyOfAccount(session, from), undefined);
-    changes.set(key, { ...account, ...target });
+    changes.set(key, { ...account, ...target, id: identityOf(account) });
   }
 }
 
@@ -379,7 +379,7 @@ function setRole(session: Session, { roles }: SetRole): void {
 function selectedRoles(session: Session, account: Account, selection: SetDefaultRole['roles']): readonly string[] {
   if (selection.kind === 'roles') {
     const keys = selection.roles.map((role) => keyOfAccount(session, role));
-    const granted = grantedRoles(account, roleSettings(session.server.globals));
+    const granted = grantedRoles(account, roleSettings(session.server));
     const missing = keys.find((key) => !granted.includes(key));
     if (missing === undefined) return keys;
     throw sqlErrors.roleNotGranted(roleListText([missing]), roleListText([accountName(account.user, account.host)]));

@@ -7,9 +7,10 @@ import type { ValueOrPromise } from '../../../../base/index.ts';
 import { sqlErrors } from '../../../../engine/index.ts';
 import type { TableName } from '../../../../parser/index.ts';
 import type { CompiledProgram } from '../../../execution/program/compiled-program.ts';
-import { AccountAccess, type SessionAccess } from '../../../schema/privilege/account-access.ts';
+import { AccountAccess } from '../../../schema/privilege/account-access.ts';
 import { splitAccountName } from '../../../schema/privilege/account-store.ts';
 import { routinePrivilege } from '../../../schema/privilege/program-privileges.ts';
+import type { SessionAccess } from '../../../schema/privilege/session-access.ts';
 import { givenOrCurrentDatabase } from '../../../statement/default-database.ts';
 import type { ProgramInfo } from '../../../statement/program-info.ts';
 import type { Session, SessionWith } from '../../state/session.ts';
@@ -55,9 +56,9 @@ export function enterProgram(
   const outer = state.database;
   if (outer !== database) state.enterDatabase(database);
   session.access = inner;
-  session.programs.running.push(program);
+  session.programs.calls.push({ program, caller: access });
   return () => {
-    session.programs.running.pop();
+    session.programs.calls.pop();
     session.access = access;
     if (state.database !== outer) {
       const isThere = outer === null || session.planner.hasDatabase(outer);
@@ -77,7 +78,7 @@ function accessOf(session: SessionWith<'accounts'>, { kind, definer, routine }: 
   const { generation } = server.accounts;
   const known = session.programs.definers.get(definer);
   if (known?.generation === generation) return known.access;
-  const made = new AccountAccess(server.accounts, account, account.host, roleSettings(server.globals));
+  const made = new AccountAccess(server.accounts, account, account.host, roleSettings(server));
   session.programs.definers.set(definer, { generation, access: made });
   return made;
 }
@@ -112,9 +113,9 @@ export async function runInProgramContext<T>(
   }
 }
 
-function checkRecursionDepth({ programs: { running }, state }: Session, info: ProgramInfo): void {
-  if (running.length >= MAX_CALL_DEPTH) throw sqlErrors.stackOverrunNeedMore(running.length, MAX_CALL_DEPTH, 1);
-  const depth = running.filter(({ id }) => id === info.id).length;
+function checkRecursionDepth({ programs: { calls }, state }: Session, info: ProgramInfo): void {
+  if (calls.length >= MAX_CALL_DEPTH) throw sqlErrors.stackOverrunNeedMore(calls.length, MAX_CALL_DEPTH, 1);
+  const depth = calls.filter(({ program }) => program.id === info.id).length;
   if (depth === 0) return;
   if (info.kind !== 'procedure') throw sqlErrors.spNoRecursion();
   const limit = state.numericVariable('max_sp_recursion_depth');

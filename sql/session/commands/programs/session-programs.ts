@@ -11,18 +11,18 @@ import {
   runFunction,
   runTrigger,
 } from '../../../execution/program/compiled-program.ts';
-import type { SessionAccess } from '../../../schema/privilege/account-access.ts';
+import type { SessionAccess } from '../../../schema/privilege/session-access.ts';
 import { Diagnostics } from '../../../statement/diagnostics.ts';
 import type { ProgramInfo } from '../../../statement/program-info.ts';
 import type { TriggeredRow } from '../../../statement/statement-context.ts';
-import type { ProgramRunner } from '../../state/runners.ts';
+import type { ProgramCall, ProgramRunner } from '../../state/runners.ts';
 import type { StatementRun } from '../../state/statement-run.ts';
 import type { ProgramSession } from './body-host.ts';
 import { ResultSetRejectingWriter, StoredProgramHost } from './body-host.ts';
 import { enterProgram } from './program-settings.ts';
 
 export class SessionPrograms implements ProgramRunner {
-  readonly running: ProgramInfo[] = [];
+  readonly calls: ProgramCall[] = [];
   readonly definers = new Map<string, { readonly generation: number; readonly access: SessionAccess }>();
   readonly #session: ProgramSession;
 

@@ -4,7 +4,7 @@ import { DateTime, fieldTypes, findTimeZone, sqlErrors, stableTableId } from '..
 import type { TableName } from '../../../../parser/index.ts';
 import { programNotFoundError } from '../../../execution/ddl/program-statements.ts';
 import { showCreateProgram } from '../../../execution/ddl/program-text.ts';
-import { mayReadRoutineBody, seesRoutine } from '../../../schema/privilege/program-privileges.ts';
+import { seesRoutine } from '../../../schema/privilege/program-privileges.ts';
 import { givenOrCurrentDatabase } from '../../../statement/default-database.ts';
 import type { ProgramInfo, ProgramKind } from '../../../statement/program-info.ts';
 import type { Session } from '../../state/session.ts';
@@ -33,7 +33,7 @@ export function showProgram(session: Session, kind: ProgramKind, named: TableNam
     throw programNotFoundError(kind, named.name.name);
   const table = tableOf(session, program);
   const zone = (program.event && findTimeZone(program.event.timeZone)) ?? state.timeZone;
-  const mayRead = !isRoutine || mayReadRoutineBody(session.access, program);
+  const mayRead = !isRoutine || session.access.seesRoutineBodiesOf(program.definer);
   const text = mayRead ? showCreateProgram(program, table, zone) : null;
   const [first, second] = COLUMN_TITLES[kind];
   const columns = [
