@@ -164,7 +164,7 @@ test('a full store takes metadata, rollbacks and deletions of relay logs, but ne
   const mutations = [{ op: 'put', key, value: Buffer.from('row') }] as const;
   const unused = { forUpdateTs: NO_TS, minCommitTs: NO_TS, maxCommitTs: NO_TS, tryOnePc: false };
   const prewrite = { ...unused, mutations, primary: key, startTs, lockTtlMs: 60_000, txnSize: 1 };
-  assert.equal((await world.settle(Promise.resolve(region!.prewrite(prewrite)))).kind, 'ok');
+  assert.equal((await world.settle(Promise.resolve(region!.prewrite(prewrite)))).kind, 'prewritten');
   disk.capacityBytes = disk.usedBytes + (1 << 20);
   await write('t2', 'starts the next check of the disk');
   await world.run(2000);
