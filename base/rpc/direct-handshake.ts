@@ -7,7 +7,7 @@
 import { connect, type Server, type Socket } from 'node:net';
 import { reportIfBug } from '../bugs.ts';
 import type { Address, Timers } from '../env/env.ts';
-import { readFromSocket, takeListeners } from '../env/real/tls-detection.ts';
+import { readFromSocket, takeListeners, unread } from '../env/real/tls-detection.ts';
 import type { ClientSecurity } from './client-security.ts';
 import { DirectStream, frameOf, HEADER_BYTES, KEEPALIVE_FRAME, OPEN_FRAME } from './direct-stream.ts';
 import { HealthDefinition } from './generated/health.ts';
@@ -104,7 +104,7 @@ export class DirectStreamAcceptor {
     const handler = path && this.#handlers.get(path.toString());
     if (isGrpc) {
       this.#sockets.delete(socket);
-      socket.unshift(header);
+      unread(socket, header);
     } else if (handler === undefined) socket.destroy();
     else {
       socket.write(frameOf(KEEPALIVE_FRAME));

@@ -22,6 +22,15 @@ export function readFromSocket(socket: Socket, length: number): Promise<Buffer |
   });
 }
 
+/**
+ * Puts bytes back, as one chunk with the rest of the buffer. If a buffered chunk is invalid and another one follows it, a
+ * new HTTP/2 session of Node 26 throws an exception that cannot be caught.
+ */
+export function unread(socket: Socket, bytes: Buffer): void {
+  const rest = socket.read(socket.readableLength) as Buffer | null;
+  socket.unshift(rest === null ? bytes : Buffer.concat([bytes, rest]));
+}
+
 /** Removes the listeners of `event`, and returns a function that passes a connection to them. */
 export function takeListeners(server: Server, event: 'connection' | 'secureConnection'): Accept {
   const listeners = server.listeners(event);
@@ -42,7 +51,7 @@ export function detectTls(server: Server, routes: { readonly tls: Accept; readon
     const first = await readFromSocket(socket, 1);
     socket.setTimeout(0, destroy);
     if (first === undefined) return destroy();
-    socket.unshift(first);
+    unread(socket, first);
     (first[0] === HANDSHAKE_BYTE ? routes.tls : routes.plain)(socket);
   };
   server.on('connection', (socket: Socket) => void route(socket));
