@@ -50,7 +50,7 @@ export class SocketExchange implements HttpExchange {
     // A short body usually arrives together with the headers.
     const hasArrived = length > 0 && length <= maxBytes && request.readableLength === length;
     if (!hasArrived) return this.#receiveBody(maxBytes);
-    const body: Buffer = request.read();
+    const body: Buffer = request.read(length);
     request.resume();
     return body;
   }
