@@ -220,8 +220,12 @@ export class Shoal extends Statements implements AsyncDisposable {
     const { database, zone, now = Date.now } = this.#settings;
     const { timezone, correct } = mysql2Zone(zone, now());
     // mysql2 passes the connection's configuration before it uses any of it.
-    const stream = (connection?: { readonly config?: Mysql2Config }): Duplex => {
-      if (connection?.config !== undefined) correct?.(connection.config);
+    const stream = ({ config }: { readonly config?: Mysql2Config } = {}): Duplex => {
+      if (config !== undefined) {
+        correct?.(config);
+        // Without TLS, mysql2 3.26 and later ask for the server's RSA key only with this. No network is involved here.
+        Object.assign(config, { allowPublicKeyRetrieval: true });
+      }
       return this.#connect();
     };
     return { stream, user: 'root', database, timezone };

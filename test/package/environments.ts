@@ -51,6 +51,23 @@ export async function servesMariadbDriver(project: Project): Promise<void> {
   equal(await run(project, 'node', 'mariadb-driver.mjs'), 'tea\n');
 }
 
+const PASSWORD_LOGIN = `
+import { createConnection } from 'mysql2/promise'
+import { Shoal } from 'shoal'
+const db = await Shoal.create()
+await db.query("CREATE USER app IDENTIFIED BY 'secret'")
+const connection = await createConnection({ ...db.mysql2, user: 'app', password: 'secret', database: undefined })
+const [[{ name }]] = await connection.query('SELECT CURRENT_USER() AS name')
+await connection.end()
+console.log(name)
+`;
+
+/** The project's mysql2 does not ask for the server's RSA key unless it is allowed to. */
+export async function logsInWithPassword(project: Project): Promise<void> {
+  await write(project, 'password-login.mjs', PASSWORD_LOGIN);
+  equal(await run(project, 'node', 'password-login.mjs'), 'app@%\n');
+}
+
 const SERVER_APPLICATION = `
 import { Shoal } from 'shoal'
 async function main(dataDir) {

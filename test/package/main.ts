@@ -22,6 +22,7 @@ import type { RoleLine } from '../support/role-process.ts';
 import {
   browserBuildBytes,
   bundlesForBrowsers,
+  logsInWithPassword,
   runsInChromium,
   runsInEsbuildBundles,
   runsUnderJsdom,
@@ -258,6 +259,7 @@ async function otherEnvironmentsRun(directory: string): Promise<void> {
   await check('Jest and Vitest with jsdom', () => runsUnderJsdom(installed));
   await check('the React hook', () => reactHookRenders(installed));
   await check('the mariadb driver', () => servesMariadbDriver(installed));
+  await check('a login with a password through db.mysql2', () => logsInWithPassword(installed));
   await check('esbuild bundles for a server', () => runsInEsbuildBundles(installed));
   await check('the browser build', () => bundlesForBrowsers(installed));
   if (!isFull) return;
