@@ -113,6 +113,7 @@ function singleByte(name: string, base64: string): Codec {
 
 /**
  * Returns the codec of a multi-byte East Asian character set. It uses iconv-lite, which loads its tables on first use.
+ * Stored keys depend on the mappings of its version 0.7. Version 1 changes thousands of them, so it needs a migration.
  */
 function multiByte(encoding: string): Codec {
   const decode = (bytes: Uint8Array): string | undefined => {

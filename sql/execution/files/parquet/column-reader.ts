@@ -1,14 +1,22 @@
 /** Reads one column of a Parquet row group from start to end, and assembles nested values from their definition and repetition levels. */
 
-import type { ColumnMetaData, DecodedArray, SchemaTree } from 'hyparquet';
-import { assembleLists, assembleNested } from 'hyparquet/src/assemble.js';
+import type { ColumnMetaData, SchemaTree } from 'hyparquet';
+import { assembleColumn } from 'hyparquet/src/assemble.js';
 import { DEFAULT_PARSERS } from 'hyparquet/src/convert.js';
-import { getMaxDefinitionLevel, isFlatColumn } from 'hyparquet/src/schema.js';
+import { getMaxDefinitionLevel } from 'hyparquet/src/schema.js';
 import type { RandomAccessFile } from '../../../../base/index.ts';
 import { dataPages, type Page } from './pages.ts';
 
 /** Returns the values of the next rows. A missing value is null or undefined. */
 export type ColumnReader = (rowCount: number) => Promise<ArrayLike<unknown>>;
+
+/** The levels of one primitive field, and its values other than null. */
+interface Entries {
+  readonly skipped: 0;
+  readonly data: [unknown[]];
+  readonly definitionLevels: Uint8Array;
+  readonly repetitionLevels: Uint8Array;
+}
 
 /** `chunks` are those of one row group that belong to the column, in schema order. */
 export function columnReader(
@@ -23,12 +31,9 @@ export function columnReader(
   if (paths.length !== chunks.length) throw new Error(`a row group does not match the schema of column ${name}`);
   const leaves = chunks.map((chunk, at) => new LeafReader(file, chunk, [root, ...paths[at]!]));
   return async (rowCount) => {
-    const values = new Map<string, DecodedArray>();
-    for (const leaf of leaves) values.set(leaf.name, await leaf.read(rowCount));
-    assembleNested(values, column, DEFAULT_PARSERS);
-    const rows = values.get(name);
-    if (rows?.length !== rowCount) throw new Error(`column ${name} has fewer rows than its row group`);
-    return rows;
+    const entries = new Map<string, Entries>();
+    for (const leaf of leaves) entries.set(leaf.name, await leaf.read(rowCount));
+    return assembleColumn(column, entries, DEFAULT_PARSERS, 0, rowCount);
   };
 }
 
@@ -58,13 +63,13 @@ class LeafReader {
     this.#pages = dataPages(file, chunk, schemaPath);
   }
 
-  /** Returns fewer rows if the chunk ends. */
-  async read(rowCount: number): Promise<DecodedArray> {
+  async read(rowCount: number): Promise<Entries> {
     const maxLevel = getMaxDefinitionLevel(this.#schemaPath);
     const definitions: number[] = [];
     const repetitions: number[] = [];
     const values: unknown[] = [];
-    for (let rows = 0; this.#entryIndex < (this.#page?.length ?? 0) || (await this.#nextPage()); this.#entryIndex++) {
+    let rows = 0;
+    for (; this.#entryIndex < (this.#page?.length ?? 0) || (await this.#nextPage()); this.#entryIndex++) {
       const page = this.#page as Page;
       const repetition = page.repetitionLevels[this.#entryIndex] ?? 0;
       if (repetition === 0 && rows++ === rowCount) break;
@@ -74,8 +79,13 @@ class LeafReader {
       if (definition === maxLevel) values.push(page.valueAt(this.#valueIndex++));
     }
     if (values.includes(undefined)) throw new Error(`a page of column ${this.name} lacks some of its values`);
-    if (isFlatColumn(this.#schemaPath) && values.length === definitions.length) return values;
-    return assembleLists([], definitions, repetitions, values, this.#schemaPath);
+    if (rows < rowCount) throw new Error(`column ${this.name} has fewer rows than its row group`);
+    return {
+      skipped: 0,
+      data: [values],
+      definitionLevels: new Uint8Array(definitions),
+      repetitionLevels: new Uint8Array(repetitions),
+    };
   }
 
   async #nextPage(): Promise<boolean> {

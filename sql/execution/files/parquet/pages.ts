@@ -87,7 +87,7 @@ async function readBody(file: RandomAccessFile, header: Header, at: number, page
 }
 
 function decodeDictionary(bytes: Uint8Array, header: Header, decoder: Decoder): ValueAccessor {
-  const { data = [] } = readPage({ view: viewOf(bytes), offset: 0 }, header, decoder, undefined, undefined, 0);
+  const { data = [] } = readPage({ view: viewOf(bytes), offset: 0 }, header, decoder, undefined, 0);
   return plainValues(convert(data, decoder));
 }
 

@@ -1,6 +1,7 @@
 /** Writes rows as a Parquet file, one row group at a time, so that only one is in memory. */
 
-import type { DecodedArray, SchemaElement } from 'hyparquet';
+import type { DecodedArray } from 'hyparquet';
+import type { SchemaElement } from 'hyparquet-writer';
 import { type Batch, type Datum, type SqlError, sqlErrors, type TimeZone } from '../../../../engine/index.ts';
 import type { ResultColumn } from '../../../statement/result.ts';
 import type { FileOutput } from '../file-output.ts';

@@ -3,7 +3,7 @@
  * exceed a day, so it is written as a string.
  */
 
-import type { SchemaElement } from 'hyparquet';
+import type { SchemaElement } from 'hyparquet-writer';
 import {
   type DateTime,
   type Datum,
