@@ -5,12 +5,12 @@
 #
 # scripts/docker-entrypoint.sh tells which variables it understands.
 
-FROM node:24-slim AS package
+FROM node:26-slim AS package
 WORKDIR /source
 COPY . .
 RUN mkdir /package && npm pack --pack-destination /package
 
-FROM node:24-slim
+FROM node:26-slim
 COPY --from=package /package /package
 RUN npm install --global --ignore-scripts --no-audit --no-fund /package/shoal-*.tgz && npm cache clean --force && \
     mkdir --mode=700 /data && chown node:node /data

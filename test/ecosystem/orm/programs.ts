@@ -12,7 +12,7 @@ export interface Program extends Needs {
 
 const HTTP_DRIVER = '@planetscale/database@1.20.2';
 const NODE_PACKAGES = [
-  'mysql2@3.24.5',
+  'mysql2@3.27.0',
   'drizzle-orm@0.45.4',
   'drizzle-kit@0.31.11',
   'knex@3.3.0',
@@ -35,8 +35,8 @@ const PRISMA_PACKAGES = [
 ];
 const PYTHON_PACKAGES = [
   'django==5.2.20',
-  'sqlalchemy==2.1.10',
-  'alembic==1.20.1',
+  'sqlalchemy==2.1.11',
+  'alembic==1.21.0',
   'mysqlclient==2.3.2',
   'pymysql==1.2.4',
 ];

@@ -1,6 +1,6 @@
 module shoal/test/ecosystem/clients
 
-go 1.25.0
+go 1.27
 
 require github.com/go-sql-driver/mysql v1.11.0
 
