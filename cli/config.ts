@@ -163,7 +163,7 @@ const server = z.strictObject({
   ),
   'strict-compatibility': sqlKey(
     z.boolean().default(false),
-    'Refuse statements that have no effect or that a MySQL replica cannot follow, instead of warning. This is the initial value of `shoal_strict_compatibility`.',
+    'Refuse statements that MySQL 8.0 refuses, and that a MySQL replica therefore cannot follow, instead of warning. This is the initial value of `shoal_strict_compatibility`.',
   ),
   labels: key(
     labels.default({}),

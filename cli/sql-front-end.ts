@@ -12,8 +12,10 @@ import {
   MEGABYTE,
   Metrics,
   memoryShares,
+  messageOf,
   pause,
   realOutsideFiles,
+  reportIfBug,
   SECOND_MS,
   TemporaryFiles,
   version,
@@ -24,6 +26,7 @@ import { gatewayReportProviders, type ReportProviders } from '../dashboard/index
 import { SqlError } from '../engine/index.ts';
 import {
   type BinaryLog,
+  type ClientTls,
   type ClockSkew,
   type ClusterMembers,
   MySqlServer,
@@ -38,6 +41,7 @@ import type { Assembly } from './assembly/assembly.ts';
 import type { OpenedRole } from './assembly/process.ts';
 import { warnIfBlocked } from './blocked-ports.ts';
 import { startReloading } from './certificates/reloading.ts';
+import { RevocationLists } from './certificates/revocation-lists.ts';
 import { ServerCertificate } from './certificates/server-certificate.ts';
 import { watchClock } from './clock-watch.ts';
 import type { Config } from './config.ts';
@@ -119,7 +123,7 @@ async function openConfiguredSqlLayer(
   assembly: Assembly,
   maxConnections: number,
   options: SqlFrontEndOptions,
-  { history, certificate }: { readonly history: MetricHistory; readonly certificate: ServerCertificate },
+  { history, clientTls }: { readonly history: MetricHistory; readonly clientTls: ClientTls },
 ): Promise<SqlLayer> {
   const { process: parts, description, status } = assembly;
   const { env, config, log, memory: memoryBudget } = parts;
@@ -202,7 +206,7 @@ async function openConfiguredSqlLayer(
       max_allowed_packet: Math.min(MAX_ALLOWED_PACKET, Math.floor(shares.valueBytes / 1024) * 1024),
     },
     temporaryFiles,
-    reloadCertificate: () => certificate.reload(),
+    clientTls,
     outsideFiles: realOutsideFiles,
     memory,
     memoryBudget,
@@ -238,9 +242,25 @@ export async function openSqlFrontEnd(assembly: Assembly, options: SqlFrontEndOp
   const keys = options.certificateDisk ?? env.disk;
   const keyDirectory = description.directories.keys;
   const certificate = await ServerCertificate.open(keys, env.clock, keyDirectory);
-  const sql = opened.add(await openConfiguredSqlLayer(assembly, maxConnections, options, { history, certificate }));
+  const revocations = new RevocationLists(env.disk, realOutsideFiles, keyDirectory);
+  const reloadRevocations = (): Promise<void> =>
+    revocations.reload(() => ({
+      ssl_crl: sql.context.globals.text('ssl_crl'),
+      ssl_crlpath: sql.context.globals.text('ssl_crlpath'),
+    }));
+  const clientTls: ClientTls = {
+    reload: () => Promise.all([certificate.reload(), reloadRevocations()]),
+    checkRevocationLists: (variable, path) => revocations.read({ [variable]: path }),
+  };
+  const sql = opened.add(await openConfiguredSqlLayer(assembly, maxConnections, options, { history, clientTls }));
   if (settings.init !== '') await runInitScript(sql, settings.init, log);
-  opened.add(startReloading(env.timers, log, () => certificate.reload()));
+  await reloadRevocations().catch((error: unknown) => {
+    reportIfBug(error);
+    log.error(messageOf(error));
+  });
+  opened.add(
+    startReloading(env.timers, log, async () => (await Promise.all([certificate.reload(), reloadRevocations()]))[0]),
+  );
   const server = new MySqlServer(env, sql.sessions, {
     host: settings.host,
     port: settings['sql-port'],
@@ -251,7 +271,7 @@ export async function openSqlFrontEnd(assembly: Assembly, options: SqlFrontEndOp
     maxConnections: sockets.mysql,
     connectTimeoutMs: CONNECT_TIMEOUT_MS,
     proxyProtocol: proxyProtocolOf(config),
-    tls: () => certificate.current(),
+    tls: async () => revocations.addTo(await certificate.current()),
     passwordKey: () => loadPasswordKey(keys, keyDirectory),
     onInternalError: (error, connectionId) => log.error({ err: error, connectionId }, 'a command failed unexpectedly'),
   });

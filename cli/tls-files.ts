@@ -36,7 +36,7 @@ function isPasswordKey(key: string): boolean {
   return tryOr(false, () => createPrivateKey(key).asymmetricKeyType === 'rsa');
 }
 
-type CertificateFiles = Readonly<Record<keyof TlsCredentials, string | undefined>>;
+type CertificateFiles = Readonly<Record<'key' | 'certificate' | 'authority', string | undefined>>;
 
 export async function readCertificateFiles(disk: Disk, directory: string): Promise<CertificateFiles> {
   const [key, certificate] = await Promise.all(

@@ -293,20 +293,20 @@ export abstract class AccountParser extends DdlParser {
     return this.tokens.symbols.includes('ON', this.index);
   }
 
-  #parseGrantOptions(): Pick<GrantPrivileges, 'grantOption' | 'accountClauses'> {
+  #parseGrantOptions(): Pick<GrantPrivileges, 'grantOption' | 'accountOptions'> {
     let grantOption = false;
-    const accountClauses: string[] = [];
-    if (this.accept('REQUIRE') && this.#parseRequireClause() !== 'none') accountClauses.push('REQUIRE');
+    const require = this.accept('REQUIRE') ? this.#parseRequireClause() : undefined;
+    const resources: UserOptions['resources'][number][] = [];
     while (this.accept('WITH')) {
-      if (this.acceptAll('GRANT', 'OPTION')) grantOption = true;
-      else accountClauses.push(...this.#parseResourceLimits().map(({ name }) => name.toUpperCase()));
-      if (this.acceptAll('GRANT', 'OPTION')) grantOption = true;
+      grantOption = this.acceptAll('GRANT', 'OPTION') || grantOption;
+      resources.push(...this.#parseResourceLimits());
+      grantOption = this.acceptAll('GRANT', 'OPTION') || grantOption;
     }
     if (this.accept('AS')) {
       this.accountName();
       if (this.acceptAll('WITH', 'ROLE')) this.roleSelection();
     }
-    return { grantOption, accountClauses };
+    return { grantOption, accountOptions: { require, resources } };
   }
 
   #parseGrantRoles(start: number): UtilityStatement {

@@ -564,8 +564,8 @@ export interface GrantPrivileges extends SourceSpan {
   readonly on: PrivilegeLevel;
   readonly to: readonly UserSpecification[];
   readonly grantOption: boolean;
-  /** The keywords of MySQL 5.7's clauses that also changed the accounts: REQUIRE and resource limits. */
-  readonly accountClauses: readonly string[];
+  /** MySQL 5.7's clauses that also changed the accounts. */
+  readonly accountOptions: Pick<UserOptions, 'require' | 'resources'>;
 }
 
 export interface RevokePrivileges extends SourceSpan {

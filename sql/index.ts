@@ -169,7 +169,7 @@ export {
 export { renewServerUuid, serverUuid } from './session/replication/server-uuid.ts';
 export { CapturingWriter } from './session/state/capture.ts';
 export { clusterTransactions } from './session/state/cluster-transactions.ts';
-export type { ServerContext } from './session/state/server-context.ts';
+export type { ClientTls, ServerContext } from './session/state/server-context.ts';
 export { serverVersion, versionIdOf, writesLegacyKeys } from './session/variables/announced-version.ts';
 export { localeNumber } from './session/variables/locales.ts';
 export { parseSqlMode, sqlModeFromNumber, sqlModeNumber } from './session/variables/sql-mode.ts';

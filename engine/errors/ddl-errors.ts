@@ -26,6 +26,10 @@ export const ddlErrors = {
   /** A warning with the number of MySQL's "option ignored". */
   hasNoEffect: (what: string, instead: string) =>
     generalError(1618, `<${what}> option ignored, it has no effect: ${instead}`),
+  /** Has the number and the beginning of MySQL's "not supported yet". */
+  notHonored: (what: string, instead: string) =>
+    new SqlError(1235, '42000', `This version of MySQL doesn't yet support '${what}': ${instead}`),
+  invalidEncryptionOption: () => generalError(3184, 'Invalid encryption option.'),
   notLoadedFromDump: (what: string, reason: string) =>
     generalError(1618, `${what} was not loaded from the dump: ${reason}`),
   generatedColumnFunctionIsNotAllowed: (column: string) =>

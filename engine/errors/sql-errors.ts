@@ -466,6 +466,12 @@ export const sqlErrors = {
   tooBigDisplayWidth: (column: string, max: number) =>
     error(1439, '42000', `Display width out of range for column '${column}' (max = ${max})`),
   datetimeFunctionOverflow: (kind: string) => error(1441, '22008', `Datetime function: ${kind} field overflow`),
+  tooBigSelect: () =>
+    error(
+      1104,
+      '42000',
+      'The SELECT would examine more than MAX_JOIN_SIZE rows; check your WHERE and use SET SQL_BIG_SELECTS=1 or SET MAX_JOIN_SIZE=# if the SELECT is okay',
+    ),
   maxPreparedStmtCountReached: (current: number) =>
     error(1461, '42000', `Can't create more than max_prepared_stmt_count statements (current value: ${current})`),
   nonInsertableTable: (table: string, statement: string) =>

@@ -25,7 +25,7 @@ import { openInternalSession, resultOf } from '../session/dispatch/internal-sess
 import type { SqlSessionFactory } from '../session/dispatch/session-factory.ts';
 import { INTERNAL_CONNECTION_ID } from '../session/monitoring/process-list.ts';
 import { CapturingWriter } from '../session/state/capture.ts';
-import { STRICT_COMPATIBILITY } from '../statement/compatibility.ts';
+import { REPLAY_SETTINGS } from '../statement/compatibility.ts';
 import { type BackfillFailureListener, SpatialBackfill } from './spatial-backfill.ts';
 
 const POLL_MS = 2_000;
@@ -123,14 +123,14 @@ export class DdlJobRunner {
     this.#session = session;
     const run = (sql: string): Promise<unknown> => resultOf(session, sql);
     try {
+      // The statement has already passed the compatibility checks in its original session.
+      await run(`SET ${REPLAY_SETTINGS}`);
       // The statement text is stored as UTF-8, whatever the client's character set was.
       const { database, character_set_client: _, ...settings } = variables;
       for (const [name, value] of Object.entries(settings)) {
         if (typeof value === 'string') await runWithValues(session, `SET ${name} = ?`, [value], new CapturingWriter());
         else if (value !== null) await run(`SET ${name} = ${value}`);
       }
-      // The statement has already passed the compatibility checks in its original session.
-      await run(`SET ${STRICT_COMPATIBILITY} = OFF`);
       if (typeof database === 'string') await run(`USE ${quoteIdentifier(database)}`);
       await run(query);
     } finally {

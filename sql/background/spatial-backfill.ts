@@ -12,12 +12,12 @@ import { SchemaIndex } from '../schema/catalog/versions/schema-index.ts';
 import type { ClientSession } from '../session/dispatch/client-session.ts';
 import { openInternalSession, resultOf } from '../session/dispatch/internal-session.ts';
 import type { SqlSessionFactory } from '../session/dispatch/session-factory.ts';
-import { STRICT_COMPATIBILITY } from '../statement/compatibility.ts';
+import { REPLAY_SETTINGS } from '../statement/compatibility.ts';
 
 const RETRY_MS = 60_000;
 
 /** The statement changes no definition, so it is not logged, and the rules for new definitions do not apply. */
-const SESSION_SETTINGS_SQL = `SET sql_log_bin = OFF, sql_mode = '', sql_require_primary_key = OFF, ${STRICT_COMPATIBILITY} = OFF`;
+const SESSION_SETTINGS_SQL = `SET sql_log_bin = OFF, sql_mode = '', sql_require_primary_key = OFF, ${REPLAY_SETTINGS}`;
 
 export type BackfillFailureListener = (table: string, error: unknown) => void;
 

@@ -5,7 +5,7 @@
 
 import { sqlErrors } from '../../engine/index.ts';
 import { type DropTable, nodesOfKind, quoteQualified, statementSource, type TableName } from '../../parser/index.ts';
-import { reportIgnoredClauses } from '../execution/ddl/compatibility/ignored-clauses.ts';
+import { checkIgnoredClauses } from '../execution/ddl/compatibility/ignored-clauses.ts';
 import { withSessionMeaning } from '../execution/ddl/compatibility/session-meaning.ts';
 import type { RowCopier } from '../execution/ddl/create-table-select.ts';
 import { type DdlContext, qualify, storedDatabase } from '../execution/ddl/ddl-context.ts';
@@ -47,7 +47,7 @@ export async function dispatchDdl(written: SchemaChange, run: DdlDispatchOptions
 
 async function routeDdl(statement: SchemaChange, run: DdlDispatchOptions): Promise<StatementOutcome> {
   const { temporary } = run;
-  reportIgnoredClauses(run.definition.statement, statement);
+  checkIgnoredClauses(run.definition.statement, statement);
   const isOwn = createsTemporaryTable(statement) || changesTemporaryTable(statement, run);
   if (isOwn) return executeTemporaryTableDdl(statement, temporary ?? (await run.openTemporary()), run);
   const rest = statement.kind === 'drop-table' ? await dropTemporary(statement, run) : statement;

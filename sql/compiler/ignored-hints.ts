@@ -3,7 +3,7 @@
 import type { Hint, Statement } from '../../parser/index.ts';
 import { leadingSelect } from '../planning/binder/prepare-query.ts';
 import { mayChooseGroup } from '../session/resource-groups/resource-group.ts';
-import { type IgnoredFeature, reportIgnored } from '../statement/compatibility.ts';
+import { type IgnoredFeature, warnOfIgnored } from '../statement/compatibility.ts';
 import type { PlanCheck } from '../statement/statement-context.ts';
 
 const RESOURCE_GROUP_HINT_DENIED: IgnoredFeature = {
@@ -15,7 +15,7 @@ const RESOURCE_GROUP_HINT_DENIED: IgnoredFeature = {
 export function ignoredHintsCheck(statement: Statement): PlanCheck | undefined {
   if (!hintsOf(statement).some(({ name }) => name === 'RESOURCE_GROUP')) return undefined;
   return (context) => {
-    if (!mayChooseGroup(context.access)) reportIgnored(context, RESOURCE_GROUP_HINT_DENIED);
+    if (!mayChooseGroup(context.access)) warnOfIgnored(context, RESOURCE_GROUP_HINT_DENIED);
   };
 }
 

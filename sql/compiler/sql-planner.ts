@@ -81,6 +81,7 @@ import type { ExecutablePlan, PlanCheck, StatementContext, StatementOutcome } fr
 import { isSchemaChange, type SchemaChange, traitsOf } from '../statement/traits.ts';
 import { type DdlDispatchOptions, dispatchDdl } from './ddl-dispatch.ts';
 import { ignoredHintsCheck } from './ignored-hints.ts';
+import { exceedsJoinSize, refuseBigSelect } from './join-size.ts';
 import { fillHiddenTable, type InsertBatch, loadThroughShadowTable } from './shadow-table-load.ts';
 
 const CACHEABLE_KINDS: ReadonlySet<Statement['kind']> = new Set(['query', 'insert', 'update', 'delete']);
@@ -328,6 +329,7 @@ export class SqlPlanner implements StatementPlanner {
       case 'query': {
         const epoch = this.#columnar?.epoch;
         const prepared = yield* this.#prepare(statement, environment, request);
+        if (exceedsJoinSize(prepared.plan, environment)) environment.checks?.set('join size', refuseBigSelect);
         const isPoint = prepared.context.warnings.length === 0;
         const plan =
           (isPoint ? pointSelect(prepared) : undefined) ??

@@ -1,11 +1,14 @@
 /**
- * What happens to a statement that Shoal accepts but cannot honor completely: it raises a warning, or it is refused where
- * `shoal_strict_compatibility` is ON. Callers report before they change anything. See docs/reference/compatibility.md.
+ * What happens to a statement that Shoal parses but cannot honor completely. It is refused if the missing part could
+ * change a result, an access or a retention, and raises a warning otherwise. `shoal_strict_compatibility` also refuses
+ * what only MySQL could not run. Callers report before they change anything. See docs/reference/compatibility.md.
  */
 
 import { type Datum, type SqlError, type SqlWarning, sqlErrors } from '../../engine/index.ts';
 
 export const STRICT_COMPATIBILITY = 'shoal_strict_compatibility';
+/** Makes a session replay statements that have already been committed or checked, as mysqlbinlog's output does. */
+export const REPLAY_SETTINGS = `pseudo_replica_mode = ON, ${STRICT_COMPATIBILITY} = OFF`;
 
 /** The part of a statement or session that reports go to. */
 export interface CompatibilityHost {
@@ -27,12 +30,21 @@ export function isStrictlyCompatible(host: CompatibilityHost): boolean {
   return host.variable(STRICT_COMPATIBILITY).value === 1;
 }
 
-export function reportIgnored(host: CompatibilityHost, ignored: IgnoredFeature): void {
-  if (isStrictlyCompatible(host)) throw ignored.refusal ?? sqlErrors.notSupportedYet(ignored.what);
+export function isReplaying(host: CompatibilityHost): boolean {
+  return host.variable('pseudo_replica_mode').value === 1 || host.variable('pseudo_slave_mode').value === 1;
+}
+
+export function refusalOf({ what, instead, refusal }: IgnoredFeature): SqlError {
+  return refusal ?? sqlErrors.notHonored(what, instead);
+}
+
+/** Refusing a replayed statement would only stop a replica or a restore, so it runs with a warning. */
+export function refuseUnlessReplayed(host: CompatibilityHost, ignored: IgnoredFeature): void {
+  if (!isReplaying(host)) throw refusalOf(ignored);
   warnOfIgnored(host, ignored);
 }
 
-/** For the few clauses that are never refused, because MySQL itself may ignore them. */
+/** For what cannot change a result, an access or a retention, or what MySQL ignores too. */
 export function warnOfIgnored(host: CompatibilityHost, { what, instead }: IgnoredFeature): void {
   const { errno, message } = sqlErrors.hasNoEffect(what, instead);
   host.warn({ level: 'Warning', errno, message });

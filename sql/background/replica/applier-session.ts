@@ -18,13 +18,13 @@ import { preparedXaKeyPrefix, preparedXaKeyRange } from '../../session/replicati
 import type { Session } from '../../session/state/session.ts';
 import { requireVariable } from '../../session/variables/variable-definition.ts';
 import type { BatchedTransaction } from '../../statement/binlog-metadata.ts';
-import { STRICT_COMPATIBILITY } from '../../statement/compatibility.ts';
+import { REPLAY_SETTINGS } from '../../statement/compatibility.ts';
 import type { ReplayedRows } from '../../statement/event-decoder.ts';
 import type { AppliedPosition, ReplicaProgress } from '../../statement/replica-progress.ts';
 
 /** Overrides the global defaults that could refuse or change what the source has committed. */
 const SESSION_SETTINGS_SQL = `SET transaction_isolation = 'READ-COMMITTED', transaction_read_only = 0, autocommit = 1,
-  foreign_key_checks = 1, sql_require_primary_key = 0, sql_generate_invisible_primary_key = 0, ${STRICT_COMPATIBILITY} = OFF`;
+  foreign_key_checks = 1, sql_require_primary_key = 0, sql_generate_invisible_primary_key = 0, ${REPLAY_SETTINGS}`;
 const EXEC_MODES = ['replica_exec_mode', 'slave_exec_mode'].map((name) => requireVariable(name));
 /** The number of stored events of an XA transaction that are applied in one statement. */
 const XA_EVENTS_PER_PAGE = 32;

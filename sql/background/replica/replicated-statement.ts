@@ -12,6 +12,7 @@ import type { SourceStatement } from '../../statement/source-stream.ts';
 import { traitsOf } from '../../statement/traits.ts';
 import type { ApplierFilter, StatementToApply } from './applier-filter.ts';
 import type { ApplierSession } from './applier-session.ts';
+import { withAccountChange } from './grant-account-clauses.ts';
 import { type DialectRewriteContext, translateSourceStatement } from './source-dialect.ts';
 
 const SAVEPOINT = /^(SAVEPOINT|ROLLBACK TO|RELEASE SAVEPOINT) /i;
@@ -65,7 +66,9 @@ export class ReplicatedStatement {
       parsing: plans.parseOptions,
     });
     const { statement } = own;
-    const selected = filter.statementsToApply(own, schema, { invoker: source.invoker, sqlMode: state.sqlMode });
+    const selected = filter
+      .statementsToApply(own, schema, { invoker: source.invoker, sqlMode: state.sqlMode })
+      .flatMap((each) => (statement.kind === 'grant' ? withAccountChange(each, plans.parseOptions) : each));
     if (selected.length === 0) return undefined;
     // Temporary tables are not replicated in row format, but their removal may be logged.
     if (statement.kind === 'comment' || (statement.kind === 'drop-table' && statement.temporary)) return undefined;

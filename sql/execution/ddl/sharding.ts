@@ -1,14 +1,14 @@
 /**
  * Validates and applies TiDB's AUTO_RANDOM, AUTO_RANDOM_BASE, SHARD_ROW_ID_BITS and PRE_SPLIT_REGIONS.
  *
- * Earlier versions accepted these clauses in any form and ignored them. A new clause that TiDB refuses is therefore
- * ignored with a warning. Only a change that would break an existing AUTO_RANDOM column is an error.
+ * Earlier versions accepted these clauses in any form and ignored them. A clause that TiDB refuses is therefore ignored
+ * with a warning if it is replayed, or if it only concerns the placement of rows.
  */
 
 import { type ColumnInfo, sqlErrors, type TableInfo } from '../../../engine/index.ts';
 import type * as ddl from '../../../parser/index.ts';
 import { columnLayout, largestCounter, type ShardLayout } from '../../coordination/ids/sharded-ids.ts';
-import { reportIgnored, warnOfIgnored } from '../../statement/compatibility.ts';
+import { refuseUnlessReplayed, warnOfIgnored } from '../../statement/compatibility.ts';
 import { columnNamesIn } from './column-dependents.ts';
 import { type DdlContext, reportAsWarning } from './ddl-context.ts';
 
@@ -69,7 +69,7 @@ function withCheckedAutoRandom(
     const reason = column.autoRandom && refusal(column);
     if (reason === undefined) return column;
     const instead = `no values are generated, because ${reason}`;
-    reportIgnored(statement, { what: 'AUTO_RANDOM', instead, refusal: sqlErrors.invalidAutoRandom(reason) });
+    refuseUnlessReplayed(statement, { what: 'AUTO_RANDOM', instead, refusal: sqlErrors.invalidAutoRandom(reason) });
     const { autoRandom: _, ...plain } = column;
     return plain;
   });
@@ -131,9 +131,12 @@ function requestedAutoRandomBase(
 ): bigint | undefined {
   const base = numberOption(options, 'auto_random_base');
   if (base === undefined || (layout !== undefined && base <= largestCounter(layout))) return base;
-  const instead =
-    layout === undefined ? 'the table has no AUTO_RANDOM column' : `the largest base is ${largestCounter(layout)}`;
-  warnOfIgnored(statement, { what: 'AUTO_RANDOM_BASE', instead });
+  const what = 'AUTO_RANDOM_BASE';
+  if (layout === undefined) warnOfIgnored(statement, { what, instead: 'the table has no AUTO_RANDOM column' });
+  else {
+    const instead = `the largest base is ${largestCounter(layout)}`;
+    refuseUnlessReplayed(statement, { what, instead, refusal: sqlErrors.invalidAutoRandom(instead) });
+  }
   return undefined;
 }
 

@@ -5,12 +5,14 @@ import { type ForeignKeyInfo, sqlErrors, stableTableId, type TableInfo } from '.
 import type * as ddl from '../../../parser/index.ts';
 import { counterDatabaseId } from '../../coordination/ids/stored-counter.ts';
 import { isTemporaryTable } from '../../metadata/temporary-ids.ts';
+import { rejectArchiveTable } from '../../schema/catalog/archive-tables.ts';
 import { putBinlogMetadata } from '../../schema/catalog/binlog-records.ts';
 import type { SchemaEdit } from '../../schema/catalog/catalog.ts';
 import { rejectMergeTable } from '../../schema/catalog/merged-tables.ts';
 import { withNewPhysicalIds } from '../../schema/partition/new-ranges.ts';
 import { initializeRowCount } from '../../schema/table/table-scan.ts';
 import { checksForeignKeys } from '../../schema/table/write-session.ts';
+import { isReplaying } from '../../statement/compatibility.ts';
 import type { WrittenRow } from '../dml/written-rows.ts';
 import { withGeneratedKey } from './compatibility/generated-key.ts';
 import { logCreatedTable, logTableLike } from './compatibility/logged-table.ts';
@@ -336,6 +338,7 @@ export async function truncateTable(context: DdlContext, node: ddl.TruncateTable
     const table = schema.table(database, name);
     if (table === undefined || table.view !== undefined) throw sqlErrors.noSuchTable(database, name);
     rejectMergeTable(table);
+    if (!isReplaying(context.statement)) rejectArchiveTable(table);
     const user = schema.snapshot.referencingForeignKeys(database, name).find((child) => child.table.id !== table.id);
     if (user !== undefined && checksForeignKeys(context.statement)) {
       throw sqlErrors.truncateIllegalFk(

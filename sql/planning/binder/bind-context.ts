@@ -245,6 +245,10 @@ export class BindContext {
     return this.#environment;
   }
 
+  get isInView(): boolean {
+    return this.#viewDepth > 0;
+  }
+
   /**
    * Runs `bind` in the context of a view: with the view's database, and without temporary tables. The view's literals
    * are not parameters of the statement, and its required privileges are collected separately, to be checked against

@@ -11,7 +11,7 @@ import { rejectMergeTable } from '../../schema/catalog/merged-tables.ts';
 import type { HistoricalSchema } from '../../schema/catalog/versions/past-schema.ts';
 import { missingTable } from '../../schema/catalog/virtual-schema.ts';
 import { arrayExpressionText } from '../../schema/table/array-index.ts';
-import { type CompatibilityHost, reportIgnored } from '../../statement/compatibility.ts';
+import { type CompatibilityHost, refuseUnlessReplayed } from '../../statement/compatibility.ts';
 import { givenOrCurrentDatabase } from '../../statement/default-database.ts';
 import { namedPartitions } from '../optimizer/partition-access.ts';
 import { columnOf, uidsOf } from '../plan/expressions.ts';
@@ -126,6 +126,7 @@ function bindTable(context: BindContext, block: QueryBlock, reference: ast.BaseT
   }
   const name = reference.table.name.name;
   const alias = reference.alias?.name ?? name;
+  if (reference.sample !== undefined) refuseTableSample(context);
   if (reference.table.schema === undefined) {
     const cte = findCte(block.ctes, name);
     if (cte !== undefined) return bindCteReference(context, cte, alias);
@@ -149,18 +150,23 @@ function bindTable(context: BindContext, block: QueryBlock, reference: ast.BaseT
   context.requireTableAccess(relation.guarded);
   if (table.view === undefined) context.requireReplacedTableAccess(relation.guarded);
   if (lock?.kind === 'update') context.requireLockPrivilege(relation.guarded);
-  if (reference.sample !== undefined) {
-    const host: CompatibilityHost = {
-      variable: (name) => context.environment.variable('session', name),
-      warn: (warning) => context.warnings.push(warning),
-    };
-    reportIgnored(host, { what: 'TABLESAMPLE', instead: 'all rows are read' });
-  }
   const bound =
     table.view === undefined
       ? bindStoredTable(context, table, relation, reference)
       : bindView(context, table, relation);
   return lock === undefined ? bound : { ...bound, plan: lockSources(bound.plan, lock, context.lockingReads) };
+}
+
+/** A view that an earlier version has stored stays readable, because dumps and system tables need its columns. */
+function refuseTableSample(context: BindContext): void {
+  if (context.isInView) return;
+  const host: CompatibilityHost = {
+    variable: (name) => context.environment.variable('session', name),
+    warn: (warning) => context.warnings.push(warning),
+  };
+  const what = 'TABLESAMPLE';
+  const ignored = { what, instead: 'all rows are read', refusal: sqlErrors.syntaxOfShoalOnly(what) };
+  refuseUnlessReplayed(host, ignored);
 }
 
 /** Binds a table or view that a write reads AS OF a timestamp. A locking clause does not apply to it. */

@@ -7,6 +7,7 @@
 import { flatMap, type Steps } from '../../../base/index.ts';
 import { type Expression, isNumeric, sqlErrors, type TableInfo } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
+import { rejectArchiveTable } from '../../schema/catalog/archive-tables.ts';
 import { partitionFunction } from '../../schema/partition/partition-function.ts';
 import type { ViewCondition } from '../../schema/table/view-check.ts';
 import { requireColumnPrivilege } from '../../statement/required-privileges.ts';
@@ -260,6 +261,7 @@ export function* bindUpdate(node: ast.Update, environment: PlanEnvironment): Ste
   targets.sort((a, b) => order.indexOf(a) - order.indexOf(b));
   const read = [node.where, node.assignments, node.orderBy, node.returning];
   checkTargetNotRead(read, { operation: 'UPDATE', named: findTableReference(node.tables), targets }, environment);
+  for (const { table } of targets) rejectArchiveTable(table);
   checkSafeUpdate(source.context, source.plan, targets, node.limit !== undefined);
   const plan = withOrder(source, node, applyPending(source.plan, subqueries));
   const returning = node.returning && bindWriteReturning(source, node.returning, targets[0] as DataSource);
@@ -365,6 +367,7 @@ export function* bindDelete(node: ast.Delete, environment: PlanEnvironment): Ste
   const targets = node.targets === undefined ? [singleDeleteTarget(source, node)] : namedTargets(source, node.targets);
   const named = findTableReference(node.from, node.targets?.[0]?.name.name);
   checkTargetNotRead([node.where, node.orderBy, node.returning], { operation: 'DELETE', named, targets }, environment);
+  for (const { table } of targets) rejectArchiveTable(table);
   checkSafeUpdate(source.context, source.plan, targets, node.limit !== undefined);
   const plan = withOrder(source, node, source.plan);
   const returning = node.returning && bindWriteReturning(source, node.returning, targets[0] as DataSource);

@@ -188,6 +188,9 @@ export class Connection implements TransportListener, ResponseOutput, Connection
   async #openSession(response: HandshakeResponse, nonce: Buffer, host: string): Promise<void> {
     checkTransport(this.#host.sessions, this.#transport?.isSecure === true);
     checkClientCharset(response.collationId);
+    // As in MySQL, a revoked certificate is refused even if the account needs none.
+    if (this.#transport?.hasRevokedCertificate === true)
+      throw sqlErrors.accessDenied(response.user, host, response.authResponse.length > 0);
     const account = await this.#host.sessions.findAccount(response.user, host);
     const verdict = await this.#host.authenticator.verify(account, this.#authenticationExchange(response, nonce));
     const tls = this.#transport?.tls ?? false;

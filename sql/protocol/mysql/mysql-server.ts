@@ -236,7 +236,7 @@ function secureContextOf(
 }
 
 function makeSecureContext(
-  { key, certificate, authority }: TlsCredentials,
+  { key, certificate, authority, revocationLists }: TlsCredentials,
   versions: readonly TlsVersion[],
 ): TlsContext {
   const options = {
@@ -246,6 +246,7 @@ function makeSecureContext(
     maxVersion: versions.at(-1),
     // Without a session id context, OpenSSL refuses to resume a session in which a client certificate was requested.
     ...(authority === undefined ? {} : { ca: authority, sessionIdContext: 'shoal' }),
+    ...(revocationLists === undefined ? {} : { crl: [...revocationLists] }),
   };
   return { secureContext: createSecureContext(options), options, requestCert: authority !== undefined };
 }

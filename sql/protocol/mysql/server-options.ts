@@ -6,6 +6,8 @@ export interface TlsCredentials {
   readonly certificate: string;
   /** The PEM of the CA that signs client certificates. If it is set, clients are asked for one. */
   readonly authority?: string | undefined;
+  /** One PEM for each list. If there are any, every CA in a client's chain must have one. */
+  readonly revocationLists?: readonly string[] | undefined;
 }
 
 export interface ProxyProtocolOptions {

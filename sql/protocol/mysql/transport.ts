@@ -20,7 +20,7 @@ export interface TlsContext {
 
 /** Node sets `authorized` only on the sockets of its own TLS server, using this internal method. */
 interface VerifiedSocket {
-  readonly ssl: { verifyError(): Error | null };
+  readonly ssl: { verifyError(): NodeJS.ErrnoException | null };
 }
 
 /** Formats a name in OpenSSL's one-line form, which REQUIRE SUBJECT and REQUIRE ISSUER use. */
@@ -46,6 +46,7 @@ export class Transport {
   #closed = false;
   #tls = false;
   #asksForCertificate = false;
+  #checksRevocation = false;
 
   constructor(socket: Duplex, listener: TransportListener, isUnixSocket = false) {
     this.isUnixSocket = isUnixSocket;
@@ -97,6 +98,12 @@ export class Transport {
     );
   }
 
+  get hasRevokedCertificate(): boolean {
+    return (
+      this.#checksRevocation && (this.#socket as unknown as VerifiedSocket).ssl.verifyError()?.code === 'CERT_REVOKED'
+    );
+  }
+
   /** Bytes written that the operating system has not taken yet. */
   get queuedBytes(): number {
     return this.#socket.writableLength;
@@ -139,6 +146,7 @@ export class Transport {
     plain.pause();
     const { secureContext, options, requestCert } = context;
     this.#asksForCertificate = requestCert;
+    this.#checksRevocation = requestCert && options.crl !== undefined;
     if (runtime === 'bun') {
       const relayed = { ...options, requestCert, rejectUnauthorized: false };
       acceptTlsByRelay(plain, rest, relayed, (secure) => this.#switchToTlsSocket(secure)).catch(

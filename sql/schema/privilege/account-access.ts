@@ -140,7 +140,12 @@ export class AccountAccess implements SessionAccess, Principal {
       const account = this.#store.get(this.user, this.host);
       const own =
         roles.length === 0 ? this.#store.matchingAccounts(this.user, this.clientHost, account) : account && [account];
-      this.#rights = new EffectivePrivileges({ own: own ?? [], roles, global: this.#globalPrivileges });
+      this.#rights = new EffectivePrivileges({
+        own: own ?? [],
+        roles,
+        isLiteral: this.#store.hasLiteralDatabaseGrants,
+        global: this.#globalPrivileges,
+      });
     }
     return this.#rights;
   }

@@ -200,12 +200,16 @@ function versionText(value: Uint8Array | undefined): string {
 
 /** What privilege checks read of the accounts, at the present or an earlier time. */
 export interface Accounts
-  extends Pick<AccountStore, 'generation' | 'get' | 'getByName' | 'getByIdentity' | 'matchingAccounts'> {
+  extends Pick<
+    AccountStore,
+    'generation' | 'hasLiteralDatabaseGrants' | 'get' | 'getByName' | 'getByIdentity' | 'matchingAccounts'
+  > {
   at(ts: Ts): Promise<Accounts>;
 }
 
 export const NO_ACCOUNTS: Accounts = {
   generation: 0,
+  hasLiteralDatabaseGrants: false,
   get: () => undefined,
   getByName: () => undefined,
   getByIdentity: () => undefined,
@@ -214,6 +218,8 @@ export const NO_ACCOUNTS: Accounts = {
 };
 
 export class AccountStore {
+  /** partial_revokes: `_`, `%` and `\` are ordinary characters in database grants. Call `invalidatePrivileges` after a change. */
+  hasLiteralDatabaseGrants = false;
   #lease: AccountsLease | undefined;
   readonly #storage: Storage;
   #accounts = new Map<string, Account>();
@@ -251,8 +257,10 @@ export class AccountStore {
   async at(ts: Ts): Promise<Accounts> {
     const version = versionText(await this.#storage.snapshot(ts).get(accountsVersionKey));
     const known = this.#earlierVersions.get(version);
-    if (known !== undefined) return known;
+    if (known?.hasLiteralDatabaseGrants === this.hasLiteralDatabaseGrants) return known;
     const earlier = new AccountStore(this.#storage);
+    // Variables have no history.
+    earlier.hasLiteralDatabaseGrants = this.hasLiteralDatabaseGrants;
     if (version === this.#version) earlier.#adopt(this.#accounts, version, ts);
     else await earlier.#load(ts);
     this.#earlierVersions.set(version, earlier);

@@ -272,7 +272,11 @@ function definerOf(definer: string, invoker: Principal, store: Accounts): Princi
 /** Returns the account's privileges with the roles that a login would activate. */
 function principalFor(account: Account, store: Accounts): Principal {
   const active = account.defaultRoles.filter((name) => account.roles.some(({ role }) => role === name));
-  const rights = new EffectivePrivileges({ own: [account], roles: withInherited(store, active) });
+  const rights = new EffectivePrivileges({
+    own: [account],
+    roles: withInherited(store, active),
+    isLiteral: store.hasLiteralDatabaseGrants,
+  });
   const { user, host } = account;
   return { rights, user, host, clientHost: host, databasePrivileges: (database) => rights.onDatabase(database) };
 }

@@ -40,6 +40,8 @@ export interface PrivilegeSource {
   readonly own: readonly Account[];
   /** The active roles and the roles granted to them. Their grants are combined. */
   readonly roles: readonly Account[];
+  /** Database grants name one database each, instead of being patterns. */
+  readonly isLiteral: boolean;
   /** The global privileges as of the session's start, which override the current grants. */
   readonly global?: Privileges | undefined;
 }
@@ -75,7 +77,8 @@ export class EffectivePrivileges {
     return this.#grantedOnDatabase(pattern, patternCovers);
   }
 
-  #grantedOnDatabase(name: string, matches: typeof databaseMatches): Privileges {
+  #grantedOnDatabase(name: string, matchesPattern: typeof databaseMatches): Privileges {
+    const matches = this.#source.isLiteral ? Object.is : matchesPattern;
     const own = this.#source.own.map((account) => databasePrivileges([account], name, matches));
     const roles = databasePrivileges(this.#source.roles, name, matches);
     return new Set([...(own.find(({ size }) => size > 0) ?? NO_PRIVILEGES), ...roles]);

@@ -9,7 +9,7 @@ import {
   planBindingText,
   type Statement,
 } from '../../../parser/index.ts';
-import { reportIgnored } from '../../statement/compatibility.ts';
+import { warnOfIgnored } from '../../statement/compatibility.ts';
 import type { BindingEdit } from '../plan-bindings/binding-store.ts';
 import { hintableNodes, isBindable } from '../plan-bindings/bound-statement.ts';
 import { MAX_BINDING_BYTES } from '../plan-bindings/limits.ts';
@@ -19,6 +19,7 @@ import type { Session, SessionWith } from '../state/session.ts';
 import type { CommandResult } from './command.ts';
 import { addWarning } from './rows.ts';
 import { showRowsQuery } from './show/shown-rows.ts';
+import { setsEffectiveVariable } from './variable-hints.ts';
 
 type Scope = BindingStatement['scope'];
 
@@ -101,7 +102,10 @@ async function checkHints(session: Session, statement: Statement, source: Buffer
     const hints = site.kind === 'table' ? site.indexHints : site.kind === 'join' ? [] : site.hints;
     for (const hint of hints) {
       if (obeyedHints.has(hint)) continue;
-      reportIgnored(state, { what: `${hintText(hint)} hint`, instead: 'the binding works without it' });
+      const what = `${hintText(hint)} hint`;
+      if ('name' in hint && setsEffectiveVariable(hint))
+        throw sqlErrors.notHonored(what, 'a binding cannot set variables');
+      warnOfIgnored(state, { what, instead: 'the binding works without it' });
     }
   }
 }

@@ -58,14 +58,14 @@ export const MAINTENANCE_COMMANDS = {
   reset: handlerOf(runReset),
   kill: handlerOf(runKill),
   other: handlerOf(runReloadTls),
-} satisfies Commands<MaintenanceSession & SessionWith<'cluster' | 'reloadCertificate'>>;
+} satisfies Commands<MaintenanceSession & SessionWith<'cluster' | 'clientTls'>>;
 
-async function runReloadTls(session: SessionWith<'reloadCertificate'>, statement: UnparsedStatement): Promise<void> {
+async function runReloadTls(session: SessionWith<'clientTls'>, statement: UnparsedStatement): Promise<void> {
   if (!reloadsTls(statement)) throw sqlErrors.notSupportedYet(statement.command);
-  const { reloadCertificate } = session.server;
-  if (reloadCertificate === undefined)
+  const { clientTls } = session.server;
+  if (clientTls === undefined)
     addWarning(session, sqlErrors.notSupportedYet('reloading certificates in an embedded database'));
-  await reloadCertificate?.().catch((cause: unknown) => {
+  await clientTls?.reload().catch((cause: unknown) => {
     if (isBug(cause)) throw cause;
     const error = sqlErrors.daSslLibraryError(messageOf(cause));
     if (!/ON\s+ERROR/i.test(statement.text)) throw error;

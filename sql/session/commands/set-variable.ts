@@ -16,13 +16,14 @@ import type { VariableScope } from '../../../parser/index.ts';
 import type { TransactionWriter } from '../../metadata/metadata-transaction.ts';
 import { areReadEngines } from '../../planning/plan/read-engines.ts';
 import { isClientCharset } from '../../protocol/mysql/messages/client-charset.ts';
-import { reportIgnored } from '../../statement/compatibility.ts';
 import { conflictsWithFixedSetting } from '../replication/binlog-variables.ts';
 import { readChosenHere } from '../state/past-privileges.ts';
 import type { Session, SessionWith } from '../state/session.ts';
 import { snapshotTimestamp } from '../state/stale-reads.ts';
+import { SUCCESSORS, successorValue } from '../variables/deprecated-variables.ts';
 import { GC_LIFE_TIME, gcLifeTimeValue, storeGcSetting } from '../variables/gc-settings.ts';
-import { ignoredSetting } from '../variables/ignored-variables.ts';
+import { bigSelectsFor } from '../variables/global-value.ts';
+import { checkHonored } from '../variables/ignored-variables.ts';
 import { findLocale } from '../variables/locales.ts';
 import { persistingWriter } from '../variables/persisted-variables.ts';
 import { normalizeSqlMode, sqlModeFromNumber, sqlModeWarnings } from '../variables/sql-mode.ts';
@@ -37,7 +38,7 @@ import { checkSecuritySetting } from './security-settings.ts';
 
 /** An assignment of a global variable reaches the services that store it or depend on it. */
 export type AssigningSession = SessionWith<
-  'accounts' | 'binlog' | 'clockHistory' | 'logSettings' | 'logs' | 'persisted' | 'sharedGlobals'
+  'accounts' | 'binlog' | 'clientTls' | 'clockHistory' | 'logSettings' | 'logs' | 'persisted' | 'sharedGlobals'
 >;
 
 /** Variables that have a session value which clients cannot set (error 1621). */
@@ -68,6 +69,8 @@ interface SetTarget {
 /** Performs an assignment whose value has been computed and validated. */
 export type Assignment = () => Promise<void>;
 
+const NO_ASSIGNMENT: Assignment = async () => undefined;
+
 /** SET x = expression. */
 export function expressionAssignment(
   session: AssigningSession,
@@ -90,24 +93,26 @@ export function defaultAssignment(
   const { globals } = session.server;
   const isSession = target.scope === 'session';
   const value = isSession && definition.hasGlobal ? globals.get(definition) : globals.defaultOf(definition);
+  const successor = SUCCESSORS.get(definition.name);
+  if (successor !== undefined) return defaultAssignment(session, scope, successor);
   if (value === definition.default) return () => storeVariableValue(session, target, value);
   return prepareAssignment(session, target, value);
 }
 
-/** Returns the assignment. A value that would have no effect is reported now, before anything is assigned. */
+/** Returns the assignment. A value that would have no effect is refused now, before anything is assigned. */
 function prepareAssignment(session: AssigningSession, target: SetTarget, value: Datum): Assignment {
-  const { definition } = target;
-  if (conflictsWithFixedSetting(session.server.binlog, definition.name, value)) {
-    reportIgnored(session.state, { what: definition.name, instead: 'the binary log always has whole rows and GTIDs' });
-    return async () => undefined;
+  const { state, server } = session;
+  const { scope, definition } = target;
+  const { name } = definition;
+  const successor = SUCCESSORS.get(name);
+  if (successor !== undefined) {
+    // As in MySQL, 0 days leave an expiry in seconds as it is.
+    if (name === 'expire_logs_days' && value === 0 && server.globals.get(definition) === 0) return NO_ASSIGNMENT;
+    return prepareAssignment(session, { scope, definition: requireVariable(successor) }, successorValue(name, value));
   }
-  reportIgnoredSetting(session, definition, value);
+  if (conflictsWithFixedSetting(state, server.binlog, name, value)) return NO_ASSIGNMENT;
+  checkHonored(state, definition, value);
   return () => storeVariableValue(session, target, value);
-}
-
-export function reportIgnoredSetting({ state }: Session, definition: VariableDefinition, value: Datum): void {
-  const ignored = ignoredSetting(definition, value);
-  if (ignored !== undefined) reportIgnored(state, ignored);
 }
 
 function requireSettable(scope: VariableScope, name: string): SetTarget {
@@ -205,7 +210,7 @@ async function storeVariableValue(
 ): Promise<void> {
   if (scope === 'session') return storeInSession(session, definition, value);
   checkLogSetting(session, definition.name, value);
-  checkSecuritySetting(session, definition.name, value);
+  await checkSecuritySetting(session, definition.name, value);
   const { storage, logSettings, persisted } = session.server;
   const { name } = definition;
   const isPersisted = scope === 'persist' || scope === 'persist_only' || isTtlVariable(name);
@@ -268,9 +273,10 @@ async function storeInSession(
   if (name === 'gtid_next') await session.gtidNext.acquire();
 }
 
-/** Keeps each character set variable consistent with its collation variable. */
+/** Keeps each character set variable consistent with its collation variable, and sql_big_selects with its limit. */
 function setLinkedVariables(session: Session, name: string, value: Datum): void {
   const { variables } = session.state;
+  if (name === 'max_join_size') variables.setByName('sql_big_selects', bigSelectsFor(value));
   if (name === 'character_set_database' || name === 'collation_database')
     session.state.overridesDatabaseCollation = true;
   for (const kind of ['connection', 'database', 'server']) {

@@ -17,12 +17,13 @@ import { readChosenHere } from '../state/past-privileges.ts';
 import type { ResultDestination, Session, SessionWith } from '../state/session.ts';
 import { timestampOf } from '../state/stale-reads.ts';
 import { transactionFailure } from '../state/transaction-errors.ts';
+import { checkHonored } from '../variables/ignored-variables.ts';
 import { readOnlyServerError } from '../variables/read-only.ts';
 import { requireVariable } from '../variables/variable-definition.ts';
 import { type Commands, handlerOf } from './command.ts';
 import { addWarning } from './rows.ts';
 import type { AssigningSession } from './set-variable.ts';
-import { assignSystemVariable, reportIgnoredSetting } from './set-variable.ts';
+import { assignSystemVariable } from './set-variable.ts';
 
 export const TRANSACTION_COMMANDS = {
   'start-transaction': startTransaction,
@@ -169,7 +170,7 @@ async function setTransaction(session: AssigningSession, statement: SetTransacti
   const isolation = statement.isolation?.replace(' ', '-').toUpperCase() as IsolationLevel | undefined;
   const readOnly = statement.access === undefined ? undefined : statement.access === 'read only';
   if (statement.scope === undefined) {
-    if (isolation !== undefined) reportIgnoredSetting(session, requireVariable('transaction_isolation'), isolation);
+    if (isolation !== undefined) checkHonored(session.state, requireVariable('transaction_isolation'), isolation);
     const characteristics = {
       ...(isolation === undefined ? {} : { isolation }),
       ...(readOnly === undefined ? {} : { readOnly }),

@@ -3,13 +3,14 @@
 import { type ValueOrPromise, withFinally } from '../../../base/index.ts';
 import { canonicalInt, type Datum, fieldTypes, SqlError, sqlErrors, type TypedValue } from '../../../engine/index.ts';
 import type { Hint, Statement } from '../../../parser/index.ts';
-import { isStrictlyCompatible, reportIgnored } from '../../statement/compatibility.ts';
+import { warnOfIgnored } from '../../statement/compatibility.ts';
 import { hintableNodes } from '../plan-bindings/bound-statement.ts';
 import type { Session } from '../state/session.ts';
-import { isSafelyIgnoredVariable } from '../variables/ignored-variables.ts';
-import { findVariable, type VariableDefinition } from '../variables/variable-definition.ts';
+import { bigSelectsFor } from '../variables/global-value.ts';
+import { checkHonored, isSafelyIgnoredVariable } from '../variables/ignored-variables.ts';
+import { findVariable, requireVariable, type VariableDefinition } from '../variables/variable-definition.ts';
 import { addWarning } from './rows.ts';
-import { convertAssignedValue, reportIgnoredSetting } from './set-variable.ts';
+import { convertAssignedValue } from './set-variable.ts';
 
 /** None of these needs a privilege, and setting one has no effect beyond its value. */
 const SETTABLE_VARIABLES: ReadonlySet<string> = new Set(
@@ -29,6 +30,8 @@ const HINTED_KINDS: ReadonlySet<Statement['kind']> = new Set([
   'explain',
   'create-table',
 ]);
+const BIG_SELECTS = requireVariable('sql_big_selects');
+const ASSIGNMENT = /^`?(\w+)`?\s*=\s*(.+)$/s;
 const HINT_START = Buffer.from('/*+');
 const NO_HINTS: readonly Hint[] = [];
 
@@ -53,10 +56,11 @@ export function withHintedVariables<T>(
     try {
       addHintedValue(session, hint, hinted);
     } catch (error) {
-      if (!(error instanceof SqlError) || isStrictlyCompatible(state)) throw error;
+      if (!(error instanceof SqlError)) throw error;
       addWarning(session, error);
     }
   }
+  for (const [definition, value] of hinted) checkHonored(state, definition, value);
   const previous = new Map([...hinted.keys()].map((definition) => [definition, state.variables.get(definition)]));
   const assign = (values: ReadonlyMap<VariableDefinition, Datum>): void => {
     for (const [definition, value] of values) state.variables.set(definition, value);
@@ -66,11 +70,17 @@ export function withHintedVariables<T>(
   return withFinally(run, () => assign(previous));
 }
 
-/** Throws the reason for which the hint cannot apply. */
+/** Returns whether the hint is a SET_VAR that may change more than the speed of a statement. */
+export function setsEffectiveVariable({ name, argument }: Hint): boolean {
+  const variable = ASSIGNMENT.exec(argument)?.[1]?.toLowerCase() ?? '';
+  return name === 'SET_VAR' && SETTABLE_VARIABLES.has(variable) && !isSafelyIgnoredVariable(variable);
+}
+
+/** Throws the reason for which MySQL would not apply the hint either. */
 function addHintedValue(session: Session, { argument }: Hint, values: Map<VariableDefinition, Datum>): void {
-  const [, name, text] = /^`?(\w+)`?\s*=\s*(.+)$/s.exec(argument) ?? [];
+  const [, name, text] = ASSIGNMENT.exec(argument) ?? [];
   if (name === undefined || text === undefined) {
-    reportIgnored(session.state, { what: 'SET_VAR hint', instead: 'it must have the form SET_VAR(name = value)' });
+    warnOfIgnored(session.state, { what: 'SET_VAR hint', instead: 'it must have the form SET_VAR(name = value)' });
     return;
   }
   const definition = findVariable(name.toLowerCase());
@@ -81,8 +91,8 @@ function addHintedValue(session: Session, { argument }: Hint, values: Map<Variab
   }
   if (values.has(definition)) throw sqlErrors.conflictingHint(`SET_VAR(${name}=${text}) `);
   const value = convertAssignedValue(session, { scope: 'session', definition }, parseHintValue(text));
-  reportIgnoredSetting(session, definition, value);
   values.set(definition, value);
+  if (definition.name === 'max_join_size' && !values.has(BIG_SELECTS)) values.set(BIG_SELECTS, bigSelectsFor(value));
 }
 
 /** A value is a number, which may have the suffix K, M or G, a word, or a quoted string. */

@@ -131,6 +131,11 @@ export async function openServerContext(
   const persisted = new PersistedVariables(storage);
   await persisted.reload();
   for (const [definition, value] of persisted.assignments()) globals.set(definition, value);
+  for (const variable of persisted.ignoredNames())
+    options.logger?.warn(
+      { variable },
+      'a persisted value has no effect and is not applied; remove it with RESET PERSIST',
+    );
   const usage = new AccountUsage(env.clock);
   const status = new ServerStatus(env.clock);
   sharedPlanner.catalog.listeners.add((tables) => status.tables.followSchema(tables, sharedPlanner.catalog.snapshot()));
@@ -143,6 +148,7 @@ export async function openServerContext(
   resources.setConcurrencyLimit(globals.number('innodb_thread_concurrency'));
   const logs = new ServerLogs({ env, globals, status, version: announcedVersion.text, directory });
   const accounts = await AccountStore.open(storage, settings);
+  accounts.hasLiteralDatabaseGrants = globals.number('partial_revokes') === 1;
   const deadlocks = new DeadlockLog({
     env,
     processes,
@@ -211,7 +217,7 @@ export async function openServerContext(
     logSettings: binlog && (await BinlogSettingsStore.open(storage, globals, binlog)),
     clockHistory: new ClockHistory(env.clock, storage),
     backups: options.backups,
-    reloadCertificate: options.reloadCertificate,
+    clientTls: options.clientTls,
     files: serverFilesOf(options),
     gtidClaims: new GtidClaims(storage, coordination.features, binlog),
     openDecoder: options.openDecoder,

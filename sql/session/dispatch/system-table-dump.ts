@@ -54,6 +54,9 @@ class SystemTableDumpLoader {
   /** Statements by the first thing that they lack. */
   readonly #statementsByMissingDependency = new Map<string, DumpedStatement[]>();
   readonly #defaultRoles = new Map<string, string>();
+  /** The grants that were loaded as patterns. Only a later row may show that they were not. */
+  readonly #patternGrants: DumpedStatement[] = [];
+  #escapesPatterns = false;
   #retainedEntryCount = 0;
 
   constructor(session: FullSession) {
@@ -70,6 +73,7 @@ class SystemTableDumpLoader {
   async add(first: DumpedStatement): Promise<void> {
     if (++this.#retainedEntryCount > MAX_BUFFERED_GRANT_ENTRIES)
       throw sqlErrors.notSupportedYet('a dump with more than a million grants');
+    if (first.provesLiteralGrants === true) await this.#escapePatterns();
     const ready = [first];
     for (const statement of ready) {
       const lacking = statement.needs.find((need) => !this.#satisfiedDependencies.has(need));
@@ -83,7 +87,19 @@ class SystemTableDumpLoader {
     }
   }
 
-  async #apply({ account, sql, provides, loss }: DumpedStatement): Promise<boolean> {
+  /** Makes the dump's database grants, both earlier and later ones, match only the database that they name. */
+  async #escapePatterns(): Promise<void> {
+    if (this.#session.server.accounts.hasLiteralDatabaseGrants) return;
+    this.#escapesPatterns = true;
+    const loaded = this.#patternGrants.splice(0);
+    // The escaped name of one grant may be the name of another, so all are revoked first.
+    for (const { account, literal } of loaded) if (literal !== undefined) await this.#run(account, literal.revocation);
+    for (const statement of loaded) await this.#apply(statement);
+  }
+
+  async #apply(statement: DumpedStatement): Promise<boolean> {
+    const { account, provides, loss, literal } = statement;
+    const sql = this.#escapesPatterns ? (literal?.sql ?? statement.sql) : statement.sql;
     const isCreation = provides === account;
     if (isCreation && this.#session.server.accounts.getByName(account) !== undefined) {
       this.warn(`The account ${account}`, 'it exists already, and keeps its password and privileges');
@@ -93,6 +109,7 @@ class SystemTableDumpLoader {
     if (sql === undefined) return false;
     try {
       await this.#run(account, this.#withEarlierDefaultRoles(account, sql));
+      if (literal !== undefined && !this.#escapesPatterns) this.#patternGrants.push(statement);
       return true;
     } catch (error) {
       if (!(error instanceof SqlError) || !UNSUPPORTED_ERRNOS.includes(error.errno)) throw error;

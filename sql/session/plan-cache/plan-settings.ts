@@ -32,6 +32,8 @@ const PLAN_VARIABLES = [
   'lc_time_names',
   'sql_auto_is_null',
   'sql_safe_updates',
+  'sql_big_selects',
+  'max_join_size',
   'big_tables',
   'end_markers_in_json',
   'optimizer_switch',

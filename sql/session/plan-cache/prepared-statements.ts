@@ -95,10 +95,21 @@ export class CachedPreparedStatement implements PreparedStatement {
   }
 }
 
+/** What max_prepared_stmt_count needs of the server. */
+interface PreparingServer {
+  readonly globals: { number(name: string): number };
+  readonly processes: { all(): readonly { readonly preparedStatementCount: number }[] };
+}
+
 export class PreparedStatements {
   readonly #byId = new Map<number, CachedPreparedStatement>();
   readonly #byName = new Map<string, CachedPreparedStatement>();
+  readonly #server: PreparingServer;
   #nextId = 1;
+
+  constructor(server: PreparingServer) {
+    this.#server = server;
+  }
 
   get size(): number {
     return this.#byId.size + this.#byName.size;
@@ -113,6 +124,12 @@ export class PreparedStatements {
     if (this.size >= MAX_PREPARED_STATEMENTS) {
       throw sqlErrors.maxPreparedStmtCountReached(MAX_PREPARED_STATEMENTS);
     }
+    const { globals, processes } = this.#server;
+    const limit = globals.number('max_prepared_stmt_count');
+    // Counting visits every session, so it is done only for a limit that somebody has chosen.
+    if (limit === MAX_PREPARED_STATEMENTS) return;
+    const count = processes.all().reduce((sum, process) => sum + process.preparedStatementCount, 0);
+    if (count >= limit) throw sqlErrors.maxPreparedStmtCountReached(limit);
   }
 
   add(prepared: CachedPreparedStatement): number {

@@ -21,6 +21,8 @@ import { newSlot, slotKey, slotNames } from '../../schema/catalog/binlog-slots.t
 import { SettingsInterner } from '../../schema/catalog/interned-settings.ts';
 import { binlogStreamsOf, withBinlogStreams, withMariaDbLog } from '../../schema/catalog/side-logs.ts';
 import type { BinaryLog, LogPosition } from '../../statement/binary-log.ts';
+import { type CompatibilityHost, warnOfIgnored } from '../../statement/compatibility.ts';
+import { expiryDays } from '../variables/deprecated-variables.ts';
 import { requireVariable } from '../variables/variable-definition.ts';
 import type { ComputedVariable, GlobalVariables } from '../variables/variable-store.ts';
 import { parseReplicaSelections } from './selection/selection.ts';
@@ -66,10 +68,23 @@ const FIXED_VALUES: ReadonlyMap<string, Datum> = new Map<string, Datum>([
   ['gtid_mode', 'ON'],
 ]);
 
-/** Returns whether the value conflicts with a fixed setting, in which case SET has no effect. */
-export function conflictsWithFixedSetting(binlog: BinaryLog | undefined, name: string, value: Datum): boolean {
+/**
+ * Returns whether the value conflicts with a fixed setting, in which case SET has no effect. Throws 1235 for a value
+ * that demands another log. The rest only permit one, or save space.
+ */
+export function conflictsWithFixedSetting(
+  host: CompatibilityHost,
+  binlog: BinaryLog | undefined,
+  name: string,
+  value: Datum,
+): boolean {
   const fact = binlog === undefined ? undefined : FIXED_VALUES.get(name);
-  return fact !== undefined && fact !== (typeof value === 'string' ? value.toUpperCase() : value);
+  if (fact === undefined || fact === (typeof value === 'string' ? value.toUpperCase() : value)) return false;
+  const instead = 'the binary log always has whole rows and GTIDs';
+  if (name === 'gtid_mode' || (name === 'binlog_format' && value === 'STATEMENT'))
+    throw sqlErrors.notHonored(`${name} = ${value}`, instead);
+  warnOfIgnored(host, { what: name, instead });
+  return true;
 }
 
 interface FieldMapping {
@@ -89,6 +104,7 @@ const VARIABLE_FIELD_MAPPINGS: Readonly<Record<string, FieldMapping>> = {
     of: ({ expireSeconds }) => expireSeconds ?? DEFAULT_EXPIRY_SECONDS,
     as: (value) => ({ expireSeconds: Number(value) }),
   },
+  expire_logs_days: { of: ({ expireSeconds }) => expiryDays(expireSeconds), as: () => ({}) },
   binlog_expire_logs_auto_purge: {
     of: ({ keepsExpired }) => (keepsExpired === true ? 0 : 1),
     as: (value) => ({ keepsExpired: Number(value) === 0 }),

@@ -42,6 +42,14 @@ import type { PlanOffload } from './plan-offload.ts';
 import type { StatementPlanner } from './statement-planner.ts';
 import type { XaTransactions } from './xa-transactions.ts';
 
+/** The TLS files of the ports for clients. Both methods reject if the files cannot be used. */
+export interface ClientTls {
+  /** Serves ALTER INSTANCE RELOAD TLS. */
+  reload(): Promise<unknown>;
+  /** Reads the files that a new value of ssl_crl or ssl_crlpath names, without using them. */
+  checkRevocationLists(variable: 'ssl_crl' | 'ssl_crlpath', path: string): Promise<unknown>;
+}
+
 /** The services that a process gives to its SQL layer. */
 export interface ServerServices {
   readonly env: Env;
@@ -56,8 +64,8 @@ export interface ServerServices {
   readonly binlog?: BinaryLog | undefined;
   /** Serves BACKUP, RESTORE and SHOW BACKUPS. If absent, those statements fail. */
   readonly backups?: Backups | undefined;
-  /** Serves ALTER INSTANCE RELOAD TLS. It rejects if the files cannot be used. */
-  readonly reloadCertificate?: (() => Promise<unknown>) | undefined;
+  /** If absent, the server has no certificate files. */
+  readonly clientTls?: ClientTls | undefined;
   /** Creates a session's decoder for BINLOG statements. If absent, those statements fail. */
   readonly openDecoder?: (() => EventDecoder) | undefined;
   /** The layer adds its parts to this budget, and shows all parts in performance_schema. */

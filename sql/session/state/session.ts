@@ -75,7 +75,7 @@ export class Session {
   readonly functions: SessionFunctionsView;
   readonly plans: SessionPlans;
   readonly planRunner: PlanRunner;
-  readonly prepared = new PreparedStatements();
+  readonly prepared: PreparedStatements;
   readonly handlers = new OpenHandlers();
   readonly statements: StatementRunner;
   readonly programs: ProgramRunner;
@@ -90,6 +90,7 @@ export class Session {
   ) {
     this.server = server;
     this.#userLocks = server.userLocks;
+    this.prepared = new PreparedStatements(server);
     const full = this as Session as FullSession;
     this.env = server.env;
     this.identity = identity;

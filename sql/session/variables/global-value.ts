@@ -1,7 +1,9 @@
 /** What follows from the assignment of a global variable. */
 
 import type { Datum } from '../../../engine/index.ts';
-import type { VariableDefinition } from './variable-definition.ts';
+import { predecessorsOf } from './deprecated-variables.ts';
+import { honoredPart } from './ignored-variables.ts';
+import { requireVariable, type VariableDefinition } from './variable-definition.ts';
 import type { GlobalVariables } from './variable-store.ts';
 
 type NamedValue = readonly [name: string, value: Datum];
@@ -11,12 +13,20 @@ export function isLocalVariable(name: string): boolean {
   return name.endsWith('_file');
 }
 
-/** Enabling super_read_only enables read_only, and disabling read_only disables super_read_only. */
+/** Setting max_join_size also sets sql_big_selects, so that the limit applies unless it is the default. */
+export function bigSelectsFor(maxJoinSize: Datum): number {
+  return Number(maxJoinSize === requireVariable('max_join_size').default);
+}
+
+/** Adds the assignments that follow from these. For example, enabling super_read_only enables read_only. */
 export function withLinkedGlobals(values: Iterable<NamedValue>): readonly NamedValue[] {
   return [...values].flatMap((assigned): NamedValue[] => {
     const [name, value] = assigned;
     if (name === 'super_read_only' && value === 1) return [assigned, ['read_only', 1]];
-    return name === 'read_only' && value === 0 ? [assigned, ['super_read_only', 0]] : [assigned];
+    if (name === 'max_join_size') return [assigned, ['sql_big_selects', bigSelectsFor(value)]];
+    return name === 'read_only' && value === 0
+      ? [assigned, ['super_read_only', 0]]
+      : [assigned, ...predecessorsOf(name, value)];
   });
 }
 
@@ -24,7 +34,7 @@ export function withLinkedGlobals(values: Iterable<NamedValue>): readonly NamedV
 interface GlobalsHost {
   readonly globals: GlobalVariables;
   readonly resources: { setConcurrencyLimit(limit: number): void };
-  readonly accounts: { invalidatePrivileges(): void };
+  readonly accounts: { invalidatePrivileges(): void; hasLiteralDatabaseGrants: boolean };
   readonly processes: { all(): readonly { readonly isConnectionAdmin: boolean; kill(target: 'connection'): void }[] };
 }
 
@@ -32,11 +42,15 @@ interface GlobalsHost {
 export function applyGlobal(
   { globals, resources, accounts, processes }: GlobalsHost,
   definition: VariableDefinition,
-  value: Datum,
+  assigned: Datum,
 ): void {
+  // A gateway of an earlier version may have accepted any value.
+  const value = honoredPart(definition, assigned);
+  if (value === undefined) return;
   globals.set(definition, value);
   if (definition.name === 'innodb_thread_concurrency') resources.setConcurrencyLimit(Number(value));
-  if (definition.name === 'mandatory_roles') accounts.invalidatePrivileges();
+  if (definition.name === 'partial_revokes') accounts.hasLiteralDatabaseGrants = value === 1;
+  if (definition.name === 'mandatory_roles' || definition.name === 'partial_revokes') accounts.invalidatePrivileges();
   if (definition.name === 'offline_mode' && value === 1)
     for (const process of processes.all()) if (!process.isConnectionAdmin) process.kill('connection');
 }

@@ -5,7 +5,9 @@ import { canonicalInt, type Datum } from '../../../engine/index.ts';
 import type { Reader, Storage } from '../../../tikv-lite/index.ts';
 import { inTransaction, type TransactionWriter } from '../../metadata/metadata-transaction.ts';
 import { scanAll } from '../../metadata/range-scans.ts';
+import { SUCCESSORS } from './deprecated-variables.ts';
 import { withLinkedGlobals } from './global-value.ts';
+import { honoredPart } from './ignored-variables.ts';
 import { findVariable, requireVariable, type VariableDefinition } from './variable-definition.ts';
 
 const PREFIX = 'mshoal:variable:';
@@ -27,7 +29,7 @@ export function variableOfText(definition: VariableDefinition, text: string): Da
   return definition.type === 'real' ? Number(parsed) : String(parsed);
 }
 
-export async function readPersisted(reader: Reader): Promise<ReadonlyMap<string, Datum>> {
+async function readStored(reader: Reader): Promise<ReadonlyMap<string, Datum>> {
   const values = new Map<string, Datum>();
   for (const { key, value } of await scanAll(reader, prefixRange(keyOf(PREFIX)))) {
     const definition = findVariable(key.slice(PREFIX.length));
@@ -37,12 +39,27 @@ export async function readPersisted(reader: Reader): Promise<ReadonlyMap<string,
   return values;
 }
 
+/** Leaves out what earlier versions have persisted without effect, and what SET would now refuse or store elsewhere. */
+function honoredValues(stored: ReadonlyMap<string, Datum>): ReadonlyMap<string, Datum> {
+  return new Map(
+    [...stored].flatMap(([name, given]) => {
+      const value = SUCCESSORS.has(name) ? undefined : honoredPart(requireVariable(name), given);
+      return value === undefined ? [] : [[name, value] as const];
+    }),
+  );
+}
+
+export async function readPersisted(reader: Reader): Promise<ReadonlyMap<string, Datum>> {
+  return honoredValues(await readStored(reader));
+}
+
 export function persistingWriter(name: string, value: Datum): TransactionWriter {
   return (transaction) => void transaction.put(keyFor(name), Buffer.from(variableText(value), 'utf8'));
 }
 
 export class PersistedVariables {
   readonly #storage: Storage;
+  #stored: ReadonlyMap<string, Datum> = new Map();
   #values: ReadonlyMap<string, Datum> = new Map();
   #readTs = NO_TS;
 
@@ -52,13 +69,18 @@ export class PersistedVariables {
 
   async reload(): Promise<void> {
     const ts = await this.#storage.currentTs();
-    const values = await readPersisted(this.#storage.snapshot(ts));
+    const stored = await readStored(this.#storage.snapshot(ts));
     // A reload that started later may have finished first.
-    if (ts > this.#readTs) [this.#values, this.#readTs] = [values, ts];
+    if (ts > this.#readTs) [this.#stored, this.#values, this.#readTs] = [stored, honoredValues(stored), ts];
   }
 
   all(): ReadonlyMap<string, Datum> {
     return this.#values;
+  }
+
+  /** Returns the names of the variables whose stored value does not apply, or not completely. */
+  ignoredNames(): readonly string[] {
+    return [...this.#stored].filter(([name, value]) => this.#values.get(name) !== value).map(([name]) => name);
   }
 
   /** Returns the assignments that a starting server makes. */
@@ -70,8 +92,10 @@ export class PersistedVariables {
   /** RESET PERSIST of one variable, or of all. */
   async reset(name?: string): Promise<void> {
     await inTransaction(this.#storage, async (transaction) => {
-      for (const each of name === undefined ? (await readPersisted(transaction)).keys() : [name])
-        transaction.delete(keyFor(each));
+      const stored = await readStored(transaction);
+      // A deprecated variable is stored under its own name only by earlier versions.
+      const names = name === undefined ? stored.keys() : [stored.has(name) ? name : (SUCCESSORS.get(name) ?? name)];
+      for (const each of names) transaction.delete(keyFor(each));
     });
     await this.reload();
   }

@@ -538,7 +538,7 @@ report_port|g|int!|3306|0|65535
 report_user|g|str!|
 require_row_format|s|bool|OFF
 require_secure_transport|g|bool|OFF
-restrict_fk_on_non_standard_key|b|bool|ON
+restrict_fk_on_non_standard_key|b|bool|OFF
 resultset_metadata|s|enum|FULL|NONE,FULL
 rpl_read_size|g|int|8192|8192|18446744073709547520
 rpl_stop_replica_timeout|g|int|31536000|2|31536000

@@ -3,8 +3,8 @@
  * a second database, `$DATABASE` its own, and `$BACKUP` an empty directory. `REPEAT_COLUMN(n, type)` stands for n columns of that type. The folder says what is expected:
  *
  * - `follows`: nothing is refused under shoal_strict_compatibility, and the replica ends up equal.
- * - `ignored`: by default there is a warning, and the replica ends up equal.
- * - `refused`: by default there is a warning. Under the setting, the errors are those of MySQL.
+ * - `ignored`: in a replayed binlog there is a warning, and the replica ends up equal.
+ * - `refused`: without the setting, a replayed binlog has a warning. Under the setting, the errors are those of MySQL.
  */
 
 import assert from 'node:assert/strict';
@@ -76,7 +76,12 @@ export async function runScenario(
   database: string,
 ): Promise<void> {
   const isStrict = expectation !== 'ignored';
-  const outcome = await play(sourcePort, database, script, `shoal_strict_compatibility = ${isStrict}`);
+  const outcome = await play(
+    sourcePort,
+    database,
+    script,
+    `${isStrict ? 'shoal_strict_compatibility' : 'pseudo_replica_mode'} = ON`,
+  );
   await replica.verify(database, `${database}_other`);
   if (expectation !== 'refused') {
     assert.deepEqual(outcome.errors, []);
@@ -86,6 +91,6 @@ export async function runScenario(
   const oracle = await play(replica.port, `${database}_oracle`, script, 'sql_log_bin = ON');
   assert.notDeepEqual(oracle.errors, []);
   assert.deepEqual(outcome.errors, oracle.errors);
-  const lenient = await play(sourcePort, `${database}_lenient`, script, 'sql_log_bin = OFF');
+  const lenient = await play(sourcePort, `${database}_lenient`, script, 'sql_log_bin = OFF, pseudo_replica_mode = ON');
   assert.deepEqual(lenient, { errors: [], hasWarned: true });
 }

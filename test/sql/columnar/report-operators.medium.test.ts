@@ -105,7 +105,7 @@ test('a repeated columnar query is not planned again, also with a leading commen
 
 test('a columnar query warns about an ignored SET_VAR hint each time, and the same query without it does not', async () => {
   await client.query("set tidb_isolation_read_engines = 'tiflash'");
-  const ignored = '/*+ set_var(sql_auto_is_null = 1) */';
+  const ignored = '/*+ set_var(no_such_variable = 1) */';
   for (const hint of [ignored, ignored, '']) {
     await client.query(`select ${hint} sum(i) from t`);
     assert.equal((await rowsOf(client, 'show warnings')).length, hint === '' ? 0 : 1);

@@ -147,3 +147,22 @@ test('a privilege column in a dumped grant table cannot inject SQL', async () =>
   assert.match(warnings.join(), /TO 'odd'@'%' was not loaded/);
   assert.deepEqual(await column(dump, 'SHOW GRANTS FOR plain'), ['GRANT USAGE ON *.* TO `plain`@`%`']);
 });
+
+test('a dump with a partial revoke has no patterns in its database grants', async () => {
+  const dump = await openDump();
+  await dumpTable(
+    dump,
+    'db',
+    'Host Db User Select_priv Grant_priv',
+    "('%','app_1','before','Y','Y'),('%','app%','later','Y','N')",
+  );
+  const user = (name: string, attributes = 'NULL') =>
+    `('%','${name}','N','caching_sha2_password','','N',${attributes})`;
+  const restricted = user('restricted', `'{"Restrictions": [{"Database": "mysql", "Privileges": ["SELECT"]}]}'`);
+  await dumpTable(dump, 'user', USER_COLUMNS, [user('before'), restricted, user('later')].join());
+  const granted = await column(
+    dump,
+    "SELECT CONCAT(Db, Grant_priv) FROM mysql.db WHERE User IN ('before', 'later') ORDER BY User",
+  );
+  assert.deepEqual(granted, ['app\\_1Y', 'app\\%N']);
+});

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { NO_TS } from '../../../base/index.ts';
+import { withAccountChange } from '../../../sql/background/replica/grant-account-clauses.ts';
 import { translateSourceStatement } from '../../../sql/background/replica/source-dialect.ts';
 import { CatalogSnapshot, type SourceServer } from '../../../sql/index.ts';
 
@@ -71,4 +72,15 @@ test('a GRANT replicated from an old Shoal version has the internal prefix remov
     rewritten("GRANT EXECUTE ON FUNCTION `d`.`\0FUNCTION\0f` TO 'u'@'%'", { server }),
     "GRANT EXECUTE ON FUNCTION `d`.`f` TO 'u'@'%'",
   );
+});
+
+test('the account clauses of a replicated GRANT run as ALTER USER', () => {
+  const applied = (sql: string) => withAccountChange({ text: Buffer.from(sql) }, {}).map(({ text }) => text.toString());
+  const grant =
+    "GRANT SELECT ON d.* TO a IDENTIFIED BY 'it''s', b IDENTIFIED BY PASSWORD '*A' REQUIRE SSL WITH GRANT OPTION MAX_USER_CONNECTIONS 2";
+  assert.deepEqual(applied(grant), [
+    "ALTER USER `a`@`%` IDENTIFIED BY 'it\\'s', `b`@`%` IDENTIFIED WITH 'mysql_native_password' AS X'2a41' REQUIRE SSL WITH MAX_USER_CONNECTIONS 2",
+    grant,
+  ]);
+  assert.deepEqual(applied('GRANT SELECT ON d.* TO a'), ['GRANT SELECT ON d.* TO a']);
 });

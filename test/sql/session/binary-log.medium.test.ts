@@ -168,12 +168,10 @@ test('server_id and max_binlog_size can be set globally, and new events have the
   await admin.query('SET GLOBAL server_id = 1, GLOBAL max_binlog_size = DEFAULT');
 });
 
-test('unsupported GTID modes and binlog formats are ignored with a warning', async () => {
-  for (const setting of [
-    'gtid_mode = OFF_PERMISSIVE',
-    "binlog_format = 'STATEMENT'",
-    'enforce_gtid_consistency = OFF',
-  ]) {
+test('other GTID modes and binlog formats are refused, unless they allow the log as it is', async () => {
+  for (const setting of ['gtid_mode = OFF_PERMISSIVE', "binlog_format = 'STATEMENT'"])
+    await assert.rejects(admin.query(`SET GLOBAL ${setting}`), { errno: 1235 }, setting);
+  for (const setting of ["binlog_format = 'MIXED'", 'enforce_gtid_consistency = OFF']) {
     await admin.query(`SET GLOBAL ${setting}`);
     assert.match(JSON.stringify(await rowsOf(admin, 'SHOW WARNINGS')), /option ignored/, setting);
   }

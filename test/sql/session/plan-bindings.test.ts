@@ -159,7 +159,7 @@ describe('plan bindings', () => {
   });
 
   it('hints without effect in a plan binding raise a warning only when the binding is created', async () => {
-    const hints = '/*+ HASH_JOIN(t) INDEX(t none) INDEX(x a) SET_VAR(sql_mode=ANSI) */';
+    const hints = '/*+ HASH_JOIN(t) INDEX(t none) INDEX(x a) SET_VAR(sort_buffer_size=1M) */';
     const create = `CREATE BINDING USING SELECT ${hints} c FROM t USE INDEX FOR ORDER BY (a)`;
     await one.query(create);
     const named = (await column('SHOW WARNINGS', 'Message')).map((text) => /<(.*) hint>/.exec(String(text))?.[1]);
@@ -168,11 +168,10 @@ describe('plan bindings', () => {
       'HASH_JOIN(t)',
       'INDEX(t none)',
       'INDEX(x a)',
-      'SET_VAR(sql_mode=ANSI)',
+      'SET_VAR(sort_buffer_size=1M)',
     ]);
-    await one.query('SET shoal_strict_compatibility = ON');
     assert.equal(await isBound('SELECT c FROM t'), true);
-    await assert.rejects(one.query(create), { errno: 1235 });
+    await assert.rejects(one.query(create.replace('sort_buffer_size=1M', 'sql_mode=ANSI')), { errno: 1235 });
   });
 
   it('SHOW BINDINGS lists the plan bindings', async () => {

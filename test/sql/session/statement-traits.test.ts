@@ -29,7 +29,7 @@ async function value(query: string): Promise<string> {
 const COMMITTING = [
   'SET DEFAULT ROLE NONE TO u',
   'CREATE RESOURCE GROUP g TYPE = USER',
-  'GRANT PROXY ON root@localhost TO u',
+  "GRANT PROXY ON ''@'' TO u",
   'ANALYZE TABLE t',
   'CHECK TABLE t',
   'FLUSH PRIVILEGES',

@@ -30,7 +30,7 @@ const PROCEDURE = `CREATE PROCEDURE w.p() ${INSERT}`;
 const VIEW = 'CREATE VIEW w.v AS SELECT id, n FROM w.t';
 const PREPARED = session(`PREPARE s FROM '${INSERT}'`, 'EXECUTE s', 'DEALLOCATE PREPARE s', DELETE);
 const TABLE_LOCK = session('LOCK TABLES w.t WRITE', INSERT, DELETE, 'ALTER TABLE w.t FORCE', 'UNLOCK TABLES');
-const PROXY = withUser('GRANT PROXY ON app TO guest', 'REVOKE PROXY ON app FROM guest');
+const PROXY = withUser("GRANT PROXY ON ''@'' TO guest", "REVOKE PROXY ON ''@'' FROM guest");
 
 export const SCHEMA_FORMS = {
   'create-database': [form('CREATE DATABASE y', 'DROP DATABASE y')],

@@ -2,36 +2,50 @@
 
 import { sqlErrors } from '../../../../engine/index.ts';
 import type * as ddl from '../../../../parser/index.ts';
-import { type CompatibilityHost, type IgnoredFeature, reportIgnored } from '../../../statement/compatibility.ts';
+import {
+  type CompatibilityHost,
+  type IgnoredFeature,
+  refuseUnlessReplayed,
+  warnOfIgnored,
+} from '../../../statement/compatibility.ts';
 import type { SchemaChange } from '../../../statement/traits.ts';
 
 export type TableStatement = ddl.CreateTable | ddl.AlterTable;
 
-const NOT_ENCRYPTED = 'data is stored unencrypted';
 const DATA_DIRECTORY_MESSAGE = 'all tables are stored in the data directory';
 const BUILT_IN_TABLESPACES = /^innodb_(file_per_table|system|temporary)$/i;
 
-export function reportIgnoredClauses(host: CompatibilityHost, statement: SchemaChange): void {
-  for (const ignored of ignoredClauses(statement)) reportIgnored(host, ignored);
-}
-
-function ignoredClauses(statement: SchemaChange): readonly IgnoredFeature[] {
+export function checkIgnoredClauses(host: CompatibilityHost, statement: SchemaChange): void {
   if (statement.kind === 'create-database' || statement.kind === 'alter-database') {
     const { encryption, readOnly } = statement.options;
-    const ignoresReadOnly = readOnly === true && statement.kind === 'create-database';
-    return [
-      ...(encryption === true ? [{ what: "ENCRYPTION='Y'", instead: NOT_ENCRYPTED }] : []),
-      ...(ignoresReadOnly ? [{ what: 'READ ONLY = 1', instead: 'the database can still be written' }] : []),
-    ];
+    if (encryption === true) refuseUnlessReplayed(host, encryptionClause('Y'));
+    if (readOnly === true && statement.kind === 'create-database') {
+      const refusal = sqlErrors.syntaxOfShoalOnly('READ ONLY');
+      refuseUnlessReplayed(host, { what: 'READ ONLY = 1', instead: 'the database can still be written', refusal });
+    }
   }
-  if (statement.kind !== 'create-table' && statement.kind !== 'alter-table') return [];
-  const all = optionsOf(statement).flatMap((option) => ignoredOption(option) ?? []);
+  if (statement.kind !== 'create-table' && statement.kind !== 'alter-table') return;
+  for (const ignored of ignoredTableClauses(statement)) refuseUnlessReplayed(host, ignored);
   if (hasClusteredGlobalKey(statement))
-    all.push({ what: 'GLOBAL with CLUSTERED', instead: 'the primary key is local' });
-  if (statement.kind === 'create-table' && statement.deletesRowsOnCommit)
-    all.push({ what: 'ON COMMIT DELETE ROWS', instead: 'rows stay after COMMIT' });
+    warnOfIgnored(host, { what: 'GLOBAL with CLUSTERED', instead: 'the primary key is local' });
+}
+
+/** Storage locations come last, so that their errors tell `shoal migrate` that nothing else is ignored. */
+function ignoredTableClauses(statement: TableStatement): readonly IgnoredFeature[] {
+  const options = optionsOf(statement);
+  const all = options.flatMap((option) => ignoredOption(option) ?? []);
+  if (statement.kind === 'create-table' && statement.deletesRowsOnCommit) {
+    const what = 'ON COMMIT DELETE ROWS';
+    all.push({ what, instead: 'rows stay after COMMIT', refusal: sqlErrors.syntaxOfShoalOnly(what) });
+  }
+  all.push(...options.flatMap((option) => ignoredLocation(option, statement.table.name.name) ?? []));
   // Each partition may repeat an option.
   return [...new Map(all.map((ignored) => [ignored.what, ignored])).values()];
+}
+
+function encryptionClause(value: string): IgnoredFeature {
+  const refusal = /^y$/i.test(value) ? sqlErrors.cannotFindKeyInKeyring() : sqlErrors.invalidEncryptionOption();
+  return { what: `ENCRYPTION='${value}'`, instead: 'data is stored unencrypted', refusal };
 }
 
 function hasClusteredGlobalKey(statement: TableStatement): boolean {
@@ -45,17 +59,20 @@ function hasClusteredGlobalKey(statement: TableStatement): boolean {
 
 function ignoredOption(option: ddl.TableOption): IgnoredFeature | undefined {
   if (option.kind === 'engine' && option.name.toLowerCase() === 'blackhole')
-    return { what: 'ENGINE=BLACKHOLE', instead: 'rows are stored, while a MySQL replica discards them' };
+    return { what: 'ENGINE=BLACKHOLE', instead: 'every table stores its rows' };
+  if (option.kind !== 'other' || option.name !== 'encryption') return undefined;
+  const value = String(option.value ?? '');
+  return /^n?$/i.test(value) ? undefined : encryptionClause(value);
+}
+
+function ignoredLocation(option: ddl.TableOption, table: string): IgnoredFeature | undefined {
   if (option.kind !== 'other' || option.value === undefined) return undefined;
   const value = String(option.value);
   switch (option.name) {
-    case 'encryption':
-      if (value.toUpperCase() === 'N' || value === '') return undefined;
-      return { what: `ENCRYPTION='${value}'`, instead: NOT_ENCRYPTED, refusal: sqlErrors.cannotFindKeyInKeyring() };
     case 'data_directory':
       return { what: 'DATA DIRECTORY', instead: DATA_DIRECTORY_MESSAGE, refusal: sqlErrors.unknownDataDirectory() };
     case 'index_directory':
-      return { what: 'INDEX DIRECTORY', instead: DATA_DIRECTORY_MESSAGE };
+      return { what: 'INDEX DIRECTORY', instead: DATA_DIRECTORY_MESSAGE, refusal: sqlErrors.illegalHa(table) };
     case 'tablespace':
       if (BUILT_IN_TABLESPACES.test(value)) return undefined;
       return { what: 'TABLESPACE', instead: DATA_DIRECTORY_MESSAGE, refusal: sqlErrors.tablespaceMissing(value) };

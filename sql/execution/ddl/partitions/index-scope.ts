@@ -2,7 +2,7 @@
 
 import { type IndexInfo, isGlobalIndex, isOrderedIndex, sqlErrors, type TableInfo } from '../../../../engine/index.ts';
 import type { Partitioning } from '../../../../parser/index.ts';
-import { reportIgnored } from '../../../statement/compatibility.ts';
+import { warnOfIgnored } from '../../../statement/compatibility.ts';
 import { type DdlContext, findNamed } from '../ddl-context.ts';
 import { rowKeyKind } from '../table-definition.ts';
 
@@ -24,7 +24,7 @@ export function withIndexScopes(
     if (!isWanted || partitioning === undefined) return local;
     const instead = whyIndexStaysLocal(context, local);
     if (instead === undefined) return { ...local, global: true };
-    reportIgnored(context.statement, { what: 'GLOBAL', instead });
+    warnOfIgnored(context.statement, { what: 'GLOBAL', instead });
     return local;
   });
   return { ...table, indexes, ...rowKeyKind(table.columns, indexes) };

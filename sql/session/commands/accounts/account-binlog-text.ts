@@ -150,7 +150,14 @@ function userText(
 /** The order in which MySQL writes the password options after ACCOUNT LOCK. */
 const PASSWORD_OPTIONS = ['PASSWORD HISTORY', 'PASSWORD REUSE', 'PASSWORD REQUIRE', 'FAILED_LOGIN', 'PASSWORD_LOCK'];
 
-function optionTexts({ require, resources, password, locked, comment, attribute }: UserOptions): readonly string[] {
+export function optionTexts({
+  require,
+  resources = [],
+  password = [],
+  locked,
+  comment,
+  attribute,
+}: Partial<UserOptions>): readonly string[] {
   const texts = password.map((option) => option.toUpperCase());
   return [
     ...(require === undefined ? [] : [`REQUIRE ${requireClauseSql(require)}`]),

@@ -43,7 +43,11 @@ import { statementTextLogger } from '../logged-statements.ts';
 import { requireGroup } from '../resource-groups.ts';
 import { addNote, addWarning } from '../rows.ts';
 import { accountText } from './account-binlog-text.ts';
-import { reportIgnoredAccountClauses } from './account-compatibility.ts';
+import {
+  checkAccountClausesOfGrant,
+  checkIgnoredAccountClauses,
+  refusePartialRevoke,
+} from './account-compatibility.ts';
 import {
   type AccountChange,
   type AccountStatement,
@@ -89,7 +93,7 @@ async function runAccountStatement(
   statement: AccountChange,
   source: Buffer,
 ): Promise<CommandResult | undefined> {
-  reportIgnoredAccountClauses(session, statement);
+  checkIgnoredAccountClauses(session, statement);
   const group = 'options' in statement ? statement.options.resourceGroup : undefined;
   if (group !== undefined) requireGroup(session, group);
   const { serverLocks } = session.planner.catalog.locks;
@@ -404,10 +408,11 @@ function grantPrivileges(session: SessionWith<'accounts'>, statement: GrantPrivi
   const level = levelOf(statement.on, session.state.database);
   checkGrantable(level, statement.privileges);
   checkGrantTarget(session, level, statement.privileges);
-  for (const { account: name } of statement.to) {
-    const key = keyOfAccount(session, name);
+  for (const given of statement.to) {
+    const key = keyOfAccount(session, given.account);
     const account = pendingAccount(session, changes, key);
     if (account === undefined) throw sqlErrors.cantCreateUserWithGrant();
+    checkAccountClausesOfGrant(session, statement, given, account);
     changes.set(key, {
       ...account,
       grants: addGrant(account.grants, level, statement.privileges, statement.grantOption),
@@ -453,6 +458,7 @@ function revokePrivileges(session: SessionWith<'accounts'>, statement: RevokePri
       addWarning(session, sqlErrors.noSuchAuthid(user));
       continue;
     }
+    if (level !== undefined) refusePartialRevoke(session, statement, level, account);
     const grants = level === undefined ? [] : removeGrant(account.grants, level, statement.privileges, listed);
     if (grants !== undefined) {
       changes.set(key, { ...account, grants });

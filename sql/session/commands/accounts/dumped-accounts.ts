@@ -18,6 +18,10 @@ export interface DumpedStatement {
   readonly needs: readonly string[];
   /** What is lost of the row. */
   readonly loss?: string | undefined;
+  /** The row shows that its server had partial_revokes on, so that its database grants were not patterns. */
+  readonly provesLiteralGrants?: boolean;
+  /** For a grant on a database whose name is a pattern: the grant on just that name, and what takes back `sql`. */
+  readonly literal?: { readonly sql: string; readonly revocation: string };
 }
 
 /** The columns of mysql.user and mysql.db without `_priv`, in the order of the bits in MariaDB's `access` value. */
@@ -131,7 +135,9 @@ function statementsFromUserRow(row: DumpedRow): readonly DumpedStatement[] {
   const attributes: UserAttributes = parseJsonObject(text(row, 'user_attributes'));
   if (attributes.Restrictions !== undefined || attributes.multi_factor_authentication !== undefined) {
     const loss = 'it has partial revokes or several authentication factors, which Shoal could not enforce';
-    return [{ account: key, needs: [], sql: undefined, loss }];
+    return [
+      { account: key, needs: [], sql: undefined, loss, provesLiteralGrants: attributes.Restrictions !== undefined },
+    ];
   }
   // MySQL 5.6 and MariaDB before 10.4 have the hash in the column Password.
   const hash = row.get('authentication_string')?.toString('hex') || row.get('password')?.toString('hex');
@@ -151,6 +157,18 @@ function statementsFromUserRow(row: DumpedRow): readonly DumpedStatement[] {
     ...grant(row, privilegesFromFlagColumns(row), '*.*'),
     ...(text(row, 'default_role') === '' ? [] : defaultRole(accountOf(row), accountOf(row, 'default_role', ''))),
   ];
+}
+
+function statementsFromDatabaseRow(row: DumpedRow): readonly DumpedStatement[] {
+  const [database, privileges] = [text(row, 'db'), privilegesFromFlagColumns(row)];
+  const [level, escaped] = [database, database.replace(/[_%\\]/g, '\\$&')].map(
+    (name) => `${quoteIdentifier(name)}.*`,
+  ) as [string, string];
+  const statements = grant(row, privileges, level);
+  const sql = grant(row, privileges, escaped)[0]?.sql;
+  if (escaped === level || sql === undefined) return statements;
+  const revocation = `REVOKE ${privileges.join(', ')} ON ${level} FROM ${accountOf(row).sql}`;
+  return statements.map((statement) => ({ ...statement, literal: { sql, revocation } }));
 }
 
 /** Since 10.4, MariaDB stores an account as one JSON object. */
@@ -189,7 +207,7 @@ export const GRANT_TABLES: Readonly<Record<string, (row: DumpedRow) => readonly 
   global_priv: statementsFromGlobalPrivRow,
   global_grants: (row) =>
     grant(row, [text(row, 'priv').replace(/\W/g, '')], '*.*', text(row, 'with_grant_option') === 'Y'),
-  db: (row) => grant(row, privilegesFromFlagColumns(row), `${quoteIdentifier(text(row, 'db'))}.*`),
+  db: statementsFromDatabaseRow,
   tables_priv: (row) => grant(row, listedPrivileges(row, 'table_priv'), objectOf(row, 'table_name')),
   columns_priv: (row) => {
     const privileges = listedPrivileges(row, 'column_priv').map(

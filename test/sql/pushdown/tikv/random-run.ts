@@ -14,7 +14,7 @@ const MODES = [
   "''",
   "'ALLOW_INVALID_DATES'",
   "'TRADITIONAL,NO_UNSIGNED_SUBTRACTION'",
-  "'PAD_CHAR_TO_FULL_LENGTH,NO_BACKSLASH_ESCAPES'",
+  "'NO_BACKSLASH_ESCAPES'",
 ];
 const QUERIES_PER_BLOCK = 20;
 /** Every so many queries come from the generator for Shoal's own stores, most of whose functions TiKV does not get. */
