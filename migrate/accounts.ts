@@ -11,6 +11,7 @@ import {
 } from '../sql/index.ts';
 import type { Connection } from './connection.ts';
 import { ERRNO, hasErrno, ignoreErrnos, ServerError } from './errors.ts';
+import { grantedDatabase, widensGrants } from './literal-grants.ts';
 import { isServiceDatabase } from './managed-services.ts';
 import { type Migration, updateState } from './migration.ts';
 import type { MigrationProblem } from './schema.ts';
@@ -138,8 +139,7 @@ async function runAndGetError(target: Connection, statement: string): Promise<st
 
 /** Returns the part of a grant that concerns migrated objects and roles. */
 function restrictGrantToSelection({ state, progress }: Migration, grant: string): string | undefined {
-  // A partial revoke limits a global privilege, which also covers the target's own databases.
-  if (grant.startsWith('REVOKE')) return grant;
+  if (grant.startsWith('REVOKE')) return undefined;
   const origin = { database: '', invoker: undefined, sqlMode: parseSqlMode('') };
   try {
     const selected = filterStatementText(effectiveSelection(state), Buffer.from(grant), origin)?.toString();
@@ -178,6 +178,11 @@ function isRedundantRevoke(statement: string, grants: readonly string[]): boolea
   return !allowsAccountChanges || globalPrivileges(grants).includes('CREATE USER');
 }
 
+/** Returns the partial revokes without which the account would have more privileges than on the source. */
+export function neededRevokes({ grants }: Account): readonly string[] {
+  return grants.filter((grant) => grant.startsWith('REVOKE') && !isRedundantRevoke(grant, grants));
+}
+
 /**
  * Grants privileges and roles, after all objects and accounts exist. A privilege that cannot be granted is a warning. A
  * partial revoke that cannot be copied is a problem, because the account would have more privileges than on the source.
@@ -188,17 +193,18 @@ export async function grantPrivileges(
 ): Promise<readonly MigrationProblem[]> {
   const { target, progress } = migration;
   const problems: MigrationProblem[] = [];
-  for (const { name, grants, defaultRoles } of accounts) {
+  // The dry run does not change the target's settings.
+  const omitsPatterns = await widensGrants(migration);
+  for (const account of accounts) {
+    const { name, defaultRoles } = account;
+    const grants = account.grants.filter((grant) => !omitsPatterns || !/[_%\\]/.test(grantedDatabase(grant)));
+    for (const revoke of neededRevokes(account))
+      problems.push({ excludable: name, text: `account ${name}: Shoal has no partial revokes: ${revoke}` });
     const roles = defaultRoles === undefined ? [] : [`ALTER USER ${sqlAccount(name)} DEFAULT ROLE ${defaultRoles}`];
     for (const statement of [...grants, ...roles].flatMap(
       (grant) => restrictGrantToSelection(migration, grant) ?? [],
     )) {
       if ((await runAndGetError(target, statement)) === undefined) continue;
-      if (statement.startsWith('REVOKE')) {
-        if (!isRedundantRevoke(statement, grants))
-          problems.push({ excludable: name, text: `account ${name}: Shoal has no partial revokes: ${statement}` });
-        continue;
-      }
       for (const single of splitGrantByPrivilege(statement).flatMap(
         (grant) => restrictGrantToSelection(migration, grant) ?? [],
       )) {

@@ -3,9 +3,10 @@
 import { formatCount } from '../base/index.ts';
 import { quoteAccount, quoteIdentifier, quoteString } from '../parser/index.ts';
 import { isSystemDatabase, selectsDatabase, selectsObject } from '../sql/index.ts';
-import { globalPrivileges, parseRevoke, readAccounts } from './accounts.ts';
+import { globalPrivileges, parseRevoke, readAccount, readAccounts } from './accounts.ts';
 import type { Connection } from './connection.ts';
 import { ERRNO, ignoreErrnos, MigrationError } from './errors.ts';
+import { grantedDatabase, hasLiteralGrants, widensGrants } from './literal-grants.ts';
 import { binlogRetention, isServiceDatabase } from './managed-services.ts';
 import type { Migration } from './migration.ts';
 import { listDatabases, listObjects, type MigrationProblem, problemWith, readSchema, type Schema } from './schema.ts';
@@ -132,6 +133,24 @@ async function checkTarget({ source, target, progress, state }: Migration): Prom
   return [...problems, ...(await checkTargetDatabasesEmpty(target, state))];
 }
 
+/** The copy turns partial_revokes on if the source has it, which must not break the target's own accounts. */
+async function checkGrantPatterns(migration: Migration): Promise<readonly MigrationProblem[]> {
+  const { source, target, progress, state } = migration;
+  if (state.selection.hasAccounts && (await hasLiteralGrants(target)) && !(await hasLiteralGrants(source)))
+    progress.warn('only the target has partial_revokes on, so database grants that are patterns match nothing there');
+  if (!(await widensGrants(migration))) return [];
+  const problems: MigrationProblem[] = [];
+  for (const name of state.ownAccounts) {
+    const pattern = (await readAccount(target, name)).grants.find((grant) => /[%\\]/.test(grantedDatabase(grant)));
+    if (pattern === undefined) continue;
+    const remedy = 'grant each database by its plain name there, or use --no-accounts';
+    problems.push({
+      text: `the source has partial_revokes on, which would disable a pattern on the target: ${pattern}; ${remedy}`,
+    });
+  }
+  return problems;
+}
+
 async function checkTargetDatabasesEmpty(
   target: Connection,
   state: Migration['state'],
@@ -230,7 +249,11 @@ export async function runChecks(migration: Migration): Promise<void> {
       text: `the source's account lacks privileges; run GRANT ${privileges.join(', ')} ON ${level} TO ${account}`,
     });
   }
-  problems.push(...(await checkTarget(migration)), ...(await checkForeignKeys(migration)));
+  problems.push(
+    ...(await checkTarget(migration)),
+    ...(await checkGrantPatterns(migration)),
+    ...(await checkForeignKeys(migration)),
+  );
   await compareSystemZones(migration);
   const mayTry =
     !missing.some(({ privileges }) => privileges.includes('SELECT')) &&

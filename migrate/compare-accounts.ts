@@ -2,8 +2,9 @@
 
 import { quoteIdentifier, unquoteName } from '../parser/index.ts';
 import { selectsAccount, selectsPrivileges } from '../sql/index.ts';
-import { type Account, listAccounts, readAccount } from './accounts.ts';
+import { type Account, listAccounts, neededRevokes, readAccount } from './accounts.ts';
 import type { Connection } from './connection.ts';
+import { widensGrants } from './literal-grants.ts';
 import type { Migration } from './migration.ts';
 import type { Schema } from './schema.ts';
 import { effectiveSelection } from './selection.ts';
@@ -14,8 +15,6 @@ const PRIVILEGE_GRANT = new RegExp(`^GRANT ((?:[^\`]|${NAME})+?) ON ((?:\\w+ )?(
 const PRIVILEGE = new RegExp(`(\\w+(?: \\w+)*)(?: \\(((?:${NAME}|, )+)\\))?`, 'g');
 const ROLE_GRANT = new RegExp(`^GRANT ((?:${NAME}|[@,])+) TO `);
 const ROLE = new RegExp(`(${NAME})(?:@(${NAME}))?`, 'g');
-/** Shoal keeps only the first authentication factor. */
-const EXTRA_AUTH_FACTORS = / AND IDENTIFIED .*?(?= REQUIRE )/;
 /** The clauses of SHOW CREATE USER that MariaDB and Shoal print alike. */
 const PORTABLE_CLAUSES = /\*[0-9A-F]{40}|ACCOUNT LOCK|REQUIRE (?:SSL|X509)|MAX_(?:\w+_HOUR|USER_CONNECTIONS) [1-9]\d*/g;
 
@@ -77,7 +76,7 @@ function accountDifferences(
 ): readonly string[] {
   const optionsOf = ({ definition }: Account): string | undefined => {
     const text = definition.toString('latin1');
-    return isMariaDb ? text.match(PORTABLE_CLAUSES)?.sort().join() : text.replace(EXTRA_AUTH_FACTORS, '');
+    return isMariaDb ? text.match(PORTABLE_CLAUSES)?.sort().join() : text;
   };
   const grantee = ` TO ${quoteIdentifier(theirs.name.slice(0, theirs.name.lastIndexOf('@')))}`;
   const rightsOf = ({ grants, defaultRoles }: Account): ReadonlySet<string> =>
@@ -94,6 +93,7 @@ function accountDifferences(
       : ['has another password or other options on the target']),
     ...[...expected].filter((right) => !found.has(right)).map((right) => `lacks ${right} on the target`),
     ...[...found].filter((right) => !expected.has(right)).map((right) => `has ${right} only on the target`),
+    ...neededRevokes(theirs).map((revoke) => `has a partial revoke, which Shoal cannot enforce: ${revoke}`),
   ].map((text) => `account ${theirs.name} ${text}`);
 }
 
@@ -107,6 +107,8 @@ export async function compareAccounts(
   const grantable = await readGrantable(migration, schema);
   const unmatched = new Set((await listAccounts(target)).filter(grantable.hasRole));
   const differences: string[] = [];
+  if (await widensGrants(migration))
+    differences.push('database grants are patterns only on the target; run SET PERSIST partial_revokes = ON there');
   for (const theirs of accounts) {
     const name = theirs.name.replace(/@$/, '@%');
     if (unmatched.delete(name))

@@ -8,6 +8,7 @@
 import { defined, formatCount, reportIfBug } from '../base/index.ts';
 import { checkForeignKeys, throwIfProblems } from './checks.ts';
 import { MigrationError } from './errors.ts';
+import { adoptLiteralGrants } from './literal-grants.ts';
 import type { Migration } from './migration.ts';
 import type { Table } from './schema.ts';
 import {
@@ -80,6 +81,7 @@ async function copyInPasses(migration: Migration): Promise<BinlogPosition> {
     const unread = (await copyTables(migration, snapshot)).map(plainName);
     if (unread.length === 0) {
       await raiseAutoIncrementCounters(target, schema.tables);
+      await adoptLiteralGrants(migration);
       throwIfProblems(await createStoredPrograms(migration, schema, accounts), RESUME_HINT);
       return position;
     }

@@ -1,11 +1,12 @@
 /** Creates and drops the source's objects on the target. The target itself decides what it supports. */
 
 import { createHash } from 'node:crypto';
+import { withCleanup } from '../base/index.ts';
 import { quoteIdentifier } from '../parser/index.ts';
 import { selectsDatabase, selectsObject } from '../sql/index.ts';
 import { type Account, createAccounts, dropAccounts, grantPrivileges, listAccounts } from './accounts.ts';
 import { type Connection, SESSION_SETTINGS, type Warning } from './connection.ts';
-import { ERRNO, MigrationError, ServerError } from './errors.ts';
+import { ERRNO, ignoreErrnos, MigrationError, ServerError } from './errors.ts';
 import { columnsWithoutDefault, exactDefinition } from './exact-definition.ts';
 import { type Migration, updateState } from './migration.ts';
 import {
@@ -26,6 +27,17 @@ const ENABLED_EVENT = /^(.*? ON COMPLETION (?:NOT )?PRESERVE )(?:ENABLE|DISABLE 
 /** MySQL's warnings about deprecated syntax, which say nothing about the copy. */
 const DEPRECATION_WARNING_CODES = [1287, 1681, 3719, 3720, 3778, 4095];
 
+/** Shoal refuses DATA DIRECTORY, INDEX DIRECTORY and TABLESPACE only if it honors the rest of a definition. */
+const LOCATION_ERRNOS = [1031, 3121, 3510];
+
+/** Where the source keeps a table means nothing on the target, which ignores it with a warning, as a replica does. */
+async function runWithoutLocations(target: Connection, statement: Buffer): Promise<readonly Warning[]> {
+  const result = await ignoreErrnos(target.run(statement), ...LOCATION_ERRNOS);
+  if (result !== undefined) return result.warnings;
+  await target.run('SET pseudo_replica_mode = ON');
+  return (await withCleanup(target.run(statement), () => target.run('SET pseudo_replica_mode = OFF'))).warnings;
+}
+
 /** Runs CREATE, and returns the target's warnings or its error. An event stays disabled until the cutover. */
 export async function createObject(
   target: Connection,
@@ -36,7 +48,7 @@ export async function createObject(
   try {
     await target.run(`USE ${quoteIdentifier(database)}`);
     if ('settings' in object) await target.run(`SET ${object.settings}`);
-    const { warnings } = await target.run(statement);
+    const warnings = await runWithoutLocations(target, statement);
     const drops = kind === 'TABLE' ? columnsWithoutDefault(definition).map((name) => `ALTER ${name} DROP DEFAULT`) : [];
     if (drops.length > 0) await target.run(`ALTER TABLE ${sqlName(object)} ${drops.join(', ')}`);
     return warnings;

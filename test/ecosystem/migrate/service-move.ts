@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { setTimeout as delay } from 'node:timers/promises';
+import { createConnection } from 'mysql2/promise';
 import type { Server } from '../dumps/programs.ts';
 import { migrate } from './bad-input.ts';
 import { rowsOf, SOURCE_PASSWORD, type Source, type Target, waitUntil, withServer } from './servers.ts';
@@ -109,6 +110,28 @@ async function moveFrom(service: Service, source: Source, shoal: Server): Promis
   );
 }
 
+/** The source has partial_revokes on, so its grant on `app_1` does not cover `appx1`. */
+async function keepGrantsLiteral(source: Source, shoal: Server): Promise<void> {
+  await source.connection.query(`CREATE USER tenant; GRANT SELECT ON app_1.* TO tenant; CREATE DATABASE appx1;
+    CREATE TABLESPACE shared; CREATE TABLE appx1.t (id INT PRIMARY KEY) TABLESPACE shared`);
+  await shoal.connection.query(
+    'RESET PERSIST; SET GLOBAL partial_revokes = OFF; CREATE USER own; GRANT SELECT ON `own%`.* TO own',
+  );
+  assert.match(await migrate(shoal, source.url).expect(1), /would disable a pattern on the target/);
+  await shoal.connection.query('DROP USER own');
+  await migrate(shoal, source.url, '--check').expect(0);
+  assert.deepEqual(await rowsOf(shoal, 'SELECT IF(@@partial_revokes, "on", "off")'), [['off']]);
+  assert.match(await migrate(shoal, source.url).expect(0), /<TABLESPACE> option ignored/);
+  const tenant = await createConnection({ host: '127.0.0.1', port: shoal.port, user: 'tenant' });
+  await assert.rejects(
+    tenant.query('SELECT * FROM appx1.t').finally(() => tenant.end()),
+    { errno: 1142 },
+  );
+  await migrate(shoal, '--abandon').expect(0);
+  await source.connection.query('DROP USER tenant; DROP DATABASE appx1; DROP TABLESPACE shared');
+  await shoal.connection.query('DROP DATABASE shop; DROP DATABASE appx1; DROP USER tenant, mover; RESET MASTER');
+}
+
 /** What only looks like a service's restrictions or housekeeping is still refused. */
 async function refuseOthers(source: Source, shoal: Server): Promise<void> {
   await source.connection.query(`REVOKE TRIGGER ON shop.* FROM mover; CREATE USER clerk; GRANT UPDATE ON *.* TO clerk;
@@ -129,6 +152,7 @@ export function moveFromServices(source: Source, target: Target): Promise<void> 
     await source.connection.query(`SET GLOBAL partial_revokes = ON; CREATE TABLE mysql.heartbeat (id INT PRIMARY KEY, value BIGINT);
       CREATE DATABASE shop; CREATE TABLE shop.orders (id INT AUTO_INCREMENT PRIMARY KEY)`);
     for (const service of SERVICES) await moveFrom(service, source, shoal);
+    await keepGrantsLiteral(source, shoal);
     await refuseOthers(source, shoal);
   });
 }
