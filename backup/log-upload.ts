@@ -1,6 +1,6 @@
 /** The upload of one binlog to one backup target. */
 
-import { composeTs, type Env, type KvPair, messageOf, physicalMsOf, reportIfBug } from '../base/index.ts';
+import { composeTs, type Env, messageOf, physicalMsOf, reportIfBug } from '../base/index.ts';
 import { EMPTY_PREFIX, LogCopy, logName, logNumber, MAGIC } from '../binlog/index.ts';
 import {
   BINLOG_PREFIX_DIFFERS,
@@ -8,10 +8,8 @@ import {
   binlogStartKey,
   decodeBinlogStart,
   type LogPosition,
-  persistedSettingKeyRanges,
   readUnloggedPeriods,
   type SqlLayer,
-  scanAll,
   serverUuid,
 } from '../sql/index.ts';
 import type { Storage } from '../tikv-lite/index.ts';
@@ -20,15 +18,14 @@ import { historyOf, readHistory } from './history.ts';
 import { CHAINED_LOG_FORMAT, FORMAT } from './layout.ts';
 import { readPrefixChecksum } from './log-events.ts';
 import { advanceBackupSlot, type LogBackupTask } from './log-record.ts';
+import { SettingsRecorder } from './settings-recorder.ts';
 import {
-  encodeSettings,
   type LogGaps,
   logFolder,
   readLogGaps,
   readSettings,
   readUploadProgress,
   type SettingsFile,
-  type SettingsSnapshot,
   settingsName,
   writeLogGaps,
   writeUploadProgress,
@@ -44,11 +41,6 @@ export interface LogUploadOptions {
 
 /** The interval for renewing the lease, and for updating the progress file in the target while the binlog is idle. */
 export const LEASE_RENEW_MS = 5000;
-/**
- * Settings changed longer ago than this are recorded as changed at this age, because older versions may have been
- * garbage collected.
- */
-const MAX_SETTINGS_HISTORY_MS = 300_000;
 
 /** Older interruptions are forgotten, which only makes their gaps begin at the last commit before them. */
 const MAX_INTERRUPTIONS = 100;
@@ -77,9 +69,7 @@ export class LogUpload {
   #lastSavedProgress = '';
   #slotFile = '';
   #progressSavedAtMs = 0;
-  #settingsFileEnd: number;
-  #lastSettingsText: string;
-  #settingsTimeMs: number;
+  readonly #settings: SettingsRecorder;
   /** The error that ended the binlog stream. */
   failure: unknown;
   readonly #uploadEnded: Promise<void>;
@@ -89,7 +79,7 @@ export class LogUpload {
     options: LogUploadOptions,
     { order, target, start, reachedMs, gaps }: Pick<LogUpload, 'order' | 'target' | 'start' | 'reachedMs' | 'gaps'>,
     { prefixChecksum, ...place }: LogPosition & { readonly prefixChecksum: number },
-    { all, end }: SettingsFile,
+    settings: SettingsFile,
   ) {
     this.#options = options;
     this.order = order;
@@ -99,9 +89,9 @@ export class LogUpload {
     this.#format = gaps.format;
     this.#position = { file: place.file, position: place.position };
     this.reachedMs = reachedMs;
-    this.#lastSettingsText = settingsText(all.at(-1)?.pairs);
-    this.#settingsFileEnd = end;
-    this.#settingsTimeMs = all.at(-1)?.atMs ?? order.sinceMs;
+    this.#settings = new SettingsRecorder(options.storage, settings, order.sinceMs, (offset, line) =>
+      this.#append(settingsName(start), offset, [line]),
+    );
     this.copy = new LogCopy({
       prefixChecksum,
       write: (file, position, bytes) => this.#append(`${logFolder(start)}/${file}`, position, bytes),
@@ -182,7 +172,7 @@ export class LogUpload {
     if (record === undefined || decodeBinlogStart(record).after !== this.start)
       throw new BinlogResetError('the binary log was reset: take a new backup with BACKUP DATABASE');
     await this.copy.flush();
-    await this.#backUpSettings(physicalMsOf(ts));
+    await this.#settings.recordUntil(physicalMsOf(ts));
     const [place, prefixChecksum] = [this.uploadedPosition, this.copy.writtenChecksum];
     // The binlog has recorded every unlogged commit before `ts` and before `place` by now.
     await this.#saveGaps();
@@ -248,40 +238,6 @@ export class LogUpload {
     return Math.max(0, bytes - position);
   }
 
-  /** Records the changes of persisted global variables with their times, because the binlog does not contain them. */
-  async #backUpSettings(ms: number): Promise<void> {
-    const sinceMs = Math.max(this.#settingsTimeMs, ms - MAX_SETTINGS_HISTORY_MS);
-    // The first entry records the initial values.
-    if (this.#settingsFileEnd === 0)
-      await this.#appendSettingsChanges(sinceMs - 1, { atMs: sinceMs, pairs: await this.#settingsAt(sinceMs) });
-    await this.#appendSettingsChanges(sinceMs, { atMs: ms, pairs: await this.#settingsAt(ms) });
-    this.#settingsTimeMs = ms;
-  }
-
-  /**
-   * Finds the millisecond of each change between `sinceMs` and `to` by binary search, and appends it to the settings
-   * file.
-   */
-  async #appendSettingsChanges(sinceMs: number, to: SettingsSnapshot): Promise<void> {
-    if (settingsText(to.pairs) === this.#lastSettingsText) return;
-    if (to.atMs - sinceMs > 1) {
-      const atMs = Math.floor((sinceMs + to.atMs) / 2);
-      await this.#appendSettingsChanges(sinceMs, { atMs, pairs: await this.#settingsAt(atMs) });
-      return this.#appendSettingsChanges(atMs, to);
-    }
-    const line = encodeSettings(to);
-    await this.#append(settingsName(this.start), this.#settingsFileEnd, [line]);
-    this.#settingsFileEnd += line.length;
-    this.#lastSettingsText = settingsText(to.pairs);
-  }
-
-  async #settingsAt(ms: number): Promise<readonly KvPair[]> {
-    const snapshot = this.#options.storage.snapshot(composeTs(ms, 0));
-    const pairs: KvPair[] = [];
-    for (const range of persistedSettingKeyRanges) pairs.push(...(await scanAll(snapshot, range)));
-    return pairs;
-  }
-
   async close(): Promise<void> {
     this.copy.disconnect();
     await this.#uploadEnded;
@@ -294,8 +250,4 @@ async function openSettings(target: BackupTarget, start: string): Promise<Settin
   const found = await readSettings(target, start).catch(UnreadableFileError.ignore);
   if (found === undefined) await target.remove(settingsName(start));
   return found ?? { all: [], end: 0 };
-}
-
-function settingsText(pairs: readonly KvPair[] = []): string {
-  return pairs.map(({ key, value }) => `${key}=${Buffer.from(value).toString('latin1')}`).join('\n');
 }

@@ -3,13 +3,15 @@
  * snapshot backup.
  */
 
-import { withResource } from '../base/index.ts';
+import { type KvPair, withResource } from '../base/index.ts';
 import { SourceDecoder } from '../binlog/index.ts';
 import { quoteString } from '../parser/index.ts';
 import {
   ApplyFailure,
+  addPolicies,
   applyLog,
   type BinlogToApply,
+  changeDefinitions,
   openInternalSession,
   type ResultRow,
   restoreSettings,
@@ -38,9 +40,14 @@ export async function replayLog(sql: SqlLayer, log: LogToReplay, options: Replay
   const [before] = await run('SELECT @@GLOBAL.event_scheduler AS scheduler');
   await run('SET GLOBAL event_scheduler = OFF');
   try {
+    const { storage } = sql.catalog;
+    const changesUntil = (ms: number): readonly KvPair[] =>
+      log.settings.flatMap(({ atMs, changes }) => (atMs <= ms ? changes : []));
+    const undo = await addPolicies(storage, changesUntil(Number.POSITIVE_INFINITY));
     const untilMs = await applyBackedUpLog(sql, log, options);
+    await changeDefinitions(storage, [...undo, ...changesUntil(untilMs)]);
     const settings = log.settings.findLast(({ atMs }) => atMs <= untilMs);
-    if (settings !== undefined) await restoreSettings(sql.catalog.storage, settings.pairs);
+    if (settings !== undefined) await restoreSettings(storage, settings.pairs);
     await sql.reload();
   } finally {
     await run(`SET GLOBAL event_scheduler = ${String(before?.['scheduler'] ?? 'ON')}`);

@@ -265,11 +265,12 @@ class RestorePlanner {
     const settings = await readSettings(target, start).catch((error: unknown) => {
       if (!(error instanceof BackupError)) throw error;
       this.#warnings.push(
-        `the persisted variables are those of the backup, because ${faultText({ fault: error.message })}`,
+        `the persisted variables, placement policies, resource groups and bindings are those of the backup, because ${faultText({ fault: error.message })}`,
       );
     });
     // Settings that were uploaded before the backup began may be older than its own.
-    const all = progress.reachedMs < backup.timeMs ? [] : (settings?.all ?? []);
+    const recorded = progress.reachedMs < backup.timeMs ? [] : (settings?.all ?? []);
+    const all = recorded.map((each) => (each.atMs > backup.timeMs ? each : { ...each, changes: [] }));
     return { target, start, spans, to: progress, until, settings: all, systemTimeZone: backup.systemTimeZone };
   }
 }

@@ -51,6 +51,8 @@ export interface LogGaps {
 export interface SettingsSnapshot {
   readonly atMs: number;
   readonly pairs: readonly KvPair[];
+  /** The keys of `definitionRanges` that changed at that time. A deleted one has an empty value. */
+  readonly changes: readonly KvPair[];
 }
 
 /** `start` identifies the binlog, since a cluster may have had several. */
@@ -99,18 +101,23 @@ export function writeLogGaps(target: BackupTarget, start: string, gaps: LogGaps)
   return target.putVersioned(gapsName(start), encodeRecord(gaps, 0));
 }
 
-/** Encodes one line: a CRC32, then JSON with the time and the pairs (keys in hexadecimal, values in base64). */
-export function encodeSettings({ atMs, pairs }: SettingsSnapshot): Buffer {
-  const encoded = pairs.map(({ key, value }) => [keyToHex(key), Buffer.from(value).toString('base64')]);
-  const text = JSON.stringify([atMs, encoded]);
+type EncodedPairs = readonly (readonly [string, string])[];
+
+/** Encodes one line: a CRC32, then JSON with the time, the pairs and the changes (keys in hexadecimal, values in base64). */
+export function encodeSettings({ atMs, pairs, changes }: SettingsSnapshot): Buffer {
+  const encode = (list: readonly KvPair[]): EncodedPairs =>
+    list.map(({ key, value }) => [keyToHex(key), Buffer.from(value).toString('base64')]);
+  const text = JSON.stringify([atMs, encode(pairs), encode(changes)]);
   return Buffer.from(`${checksumText(crc32(text))} ${text}\n`);
 }
 
 function decodeSettings(line: string): SettingsSnapshot | undefined {
   const text = line.slice(9);
   if (Number.parseInt(line.slice(0, 8), 16) !== crc32(text)) return undefined;
-  const [atMs, pairs] = JSON.parse(text) as [number, [string, string][]];
-  return { atMs, pairs: pairs.map(([key, value]) => ({ key: keyFromHex(key), value: Buffer.from(value, 'base64') })) };
+  const [atMs, pairs, changes = []] = JSON.parse(text) as [number, EncodedPairs, EncodedPairs?];
+  const decode = (list: EncodedPairs): readonly KvPair[] =>
+    list.map(([key, value]) => ({ key: keyFromHex(key), value: Buffer.from(value, 'base64') }));
+  return { atMs, pairs: decode(pairs), changes: decode(changes) };
 }
 
 export interface SettingsFile {

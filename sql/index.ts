@@ -131,6 +131,12 @@ export {
   recordUnloggedCommits,
   type UnloggedPeriod,
 } from './schema/catalog/unlogged-changes.ts';
+export {
+  addPolicies,
+  changeDefinitions,
+  definitionRanges,
+  definitionVersionRanges,
+} from './schema/catalog/unlogged-definitions.ts';
 export type { CatalogDatabase } from './schema/catalog/versions/databases.ts';
 export { currentContents } from './schema/current-contents.ts';
 export { ScanProgress } from './schema/statistics/scan-progress.ts';

@@ -60,14 +60,26 @@ const LATER = [
   'CREATE TABLE sale (id INT PRIMARY KEY)',
   "CREATE USER anna IDENTIFIED BY 'secret'",
   'GRANT SELECT ON shop.* TO anna',
+  'CREATE PLACEMENT POLICY wide FOLLOWERS = 4',
+  'ALTER TABLE sale PLACEMENT POLICY = wide',
+  'ALTER RESOURCE GROUP reports RU_PER_SEC = 3000',
+  'DROP GLOBAL BINDING FOR SELECT name FROM item',
+  'CREATE GLOBAL BINDING USING SELECT id FROM sale USE INDEX ()',
   'SET PERSIST wait_timeout = 77',
 ];
-const MISTAKES = ['DROP TABLE item', 'SET PERSIST wait_timeout = 88'];
+const MISTAKES = [
+  'DROP TABLE item',
+  'SET PERSIST wait_timeout = 88',
+  'DROP RESOURCE GROUP reports',
+  'CREATE PLACEMENT POLICY late FOLLOWERS = 2',
+];
 const CHECKS = [
   'CHECKSUM TABLE shop.item, shop.sale',
   'SHOW CREATE TABLE shop.item',
   'SELECT * FROM shop.names ORDER BY 1',
   'SHOW GRANTS FOR anna',
+  'SHOW CREATE TABLE shop.sale',
+  'SELECT policy_name, followers FROM information_schema.placement_policies',
   'SHOW GLOBAL BINDINGS',
   'SHOW CREATE RESOURCE GROUP reports',
   "SELECT authentication_string FROM mysql.user WHERE user = 'anna'",

@@ -17,14 +17,12 @@ import {
 } from '../../../../base/index.ts';
 import { type DatabaseInfo, stableTableId, type TableInfo } from '../../../../engine/index.ts';
 import { rangeContains, type Transaction } from '../../../../tikv-lite/index.ts';
-import { decodeRecord, encodeCounter, encodeRecord, parseCounter } from '../../../metadata/json-records.ts';
+import { decodeRecord, encodeRecord } from '../../../metadata/json-records.ts';
 import {
   accountsVersionKey,
   eventLastDueKey,
   eventTimesRange,
   mysqlVersionKey,
-  policiesRange,
-  policyIdKey,
   tableRowCountKey,
   tableRowCountsRange,
   tableStatisticsKey,
@@ -37,6 +35,7 @@ import { allTables } from '../../../schema/catalog/catalog-snapshot.ts';
 import { clearRange, persistedSettingKeyRanges, putSettings } from '../../../schema/catalog/restored-schema.ts';
 import { withTtlDisabled } from '../../../schema/catalog/table-ttl.ts';
 import { beginTableCopy, claimTableCopies } from '../../../schema/catalog/unfinished-changes.ts';
+import { definitionRanges } from '../../../schema/catalog/unlogged-definitions.ts';
 import { withNewPhysicalIds } from '../../../schema/partition/new-ranges.ts';
 import type { TableRowCount } from '../../../schema/statistics/table-count.ts';
 import type { RestoredTableMapping } from '../../../statement/backups.ts';
@@ -45,9 +44,9 @@ import { checkTablesSupported, copyRestoredRows, type RowCopier, writeIdCounters
 
 /** The records in these ranges refer to no object by its id. They replace the cluster's own, such as its root account. */
 const REPLACED_RANGES: readonly KeyRange[] = [
-  policiesRange,
+  ...definitionRanges,
   rangeOfKey(mysqlVersionKey),
-  ...['mshoal:account:', 'mshoal:binding:', 'mshoal:resource:records'].map((prefix) => prefixRange(keyOf(prefix))),
+  prefixRange(keyOf('mshoal:account:')),
 ];
 /** The lock is on a new id, so only the cleanup of interrupted changes can hold it. */
 const OWNER_LOCK_WAIT_MS = 60_000;
@@ -57,7 +56,6 @@ export const restoredMetadataRanges: readonly KeyRange[] = inKeyOrder([
   ...schemaKeyRanges,
   ...REPLACED_RANGES,
   ...persistedSettingKeyRanges,
-  rangeOfKey(policyIdKey),
   eventTimesRange,
   tableRowCountsRange,
   tableStatisticsRange,
@@ -93,7 +91,7 @@ export async function restoreCluster(catalog: Catalog, metadata: readonly KvPair
     return catalog.changeSchema(async (schema) => {
       if (schema.snapshot.databases.size > 0) return false;
       await claimTableCopies(schema, ids);
-      await putRecords(schema.transaction, backup, metadata);
+      await putRecords(schema.transaction, metadata);
       await putObjects(catalog, schema, backup, tables);
       return true;
     });
@@ -105,7 +103,7 @@ function inIdOrder<T extends { readonly id: number }>(objects: Iterable<T>): T[]
   return [...objects].sort((left, right) => left.id - right.id);
 }
 
-async function putRecords(transaction: Transaction, backup: BackedUpSchema, pairs: readonly KvPair[]): Promise<void> {
+async function putRecords(transaction: Transaction, pairs: readonly KvPair[]): Promise<void> {
   for (const range of REPLACED_RANGES) {
     await clearRange(transaction, range);
     for (const { key, value } of pairs) if (rangeContains(range, key)) transaction.put(key, value);
@@ -114,9 +112,6 @@ async function putRecords(transaction: Transaction, backup: BackedUpSchema, pair
     transaction,
     pairs.filter(({ key }) => persistedSettingKeyRanges.some((range) => rangeContains(range, key))),
   );
-  const lastPolicyId = parseCounter(backup.get(policyIdKey));
-  if (lastPolicyId > parseCounter(await transaction.get(policyIdKey)))
-    transaction.put(policyIdKey, encodeCounter(lastPolicyId));
   transaction.put(accountsVersionKey, Buffer.from(String(transaction.startTs)));
   // The restored data is not in the binlog, which a binlog backup of this cluster must know.
   if ((await transaction.get(binlogSettingsKey)) !== undefined)
