@@ -126,8 +126,6 @@ export const FEATURES = {
   'prepared-priority': 30,
   /** Binlog nodes compare their files by checksums, and one that differs stops serving. */
   'binlog-checksums': 30,
-  /** Stores apply a range deletion in the order of the Raft log. */
-  'ordered-range-deletion': 31,
   /** Backups and restores are stored as jobs of the cluster. */
   'backup-jobs': 31,
   /** Requests name the locks that their transaction holds, and fail if one was lost. XA PREPARE stores range locks. */
