@@ -6,7 +6,7 @@
  */
 
 import { type Key, type KeyRange, keyOf, physicalMsOf, prefixRange } from '../base/index.ts';
-import { type BackupRecord, inTransaction, scanAll } from '../sql/index.ts';
+import { BACKUP_JOB_PREFIX, type BackupRecord, inTransaction, scanAll } from '../sql/index.ts';
 import type { Storage } from '../tikv-lite/index.ts';
 import { decode, encode } from './log-record.ts';
 
@@ -14,11 +14,10 @@ export const JOBS_FORMAT = 1;
 export const MAX_ENDED_JOBS = 100;
 /** It outlasts an election in the cluster. */
 export const JOB_LEASE_MS = 12_000;
-const PREFIX = 'mshoal:backup:jobs:';
-const STATE_KEY: Key = keyOf(`${PREFIX}state`);
-const ENDED_PREFIX = `${PREFIX}ended:`;
+const STATE_KEY: Key = keyOf(`${BACKUP_JOB_PREFIX}state`);
+const ENDED_PREFIX = `${BACKUP_JOB_PREFIX}ended:`;
 /** Backups exclude this range. */
-export const jobRecordsRange: KeyRange = prefixRange(keyOf(PREFIX));
+export const jobRecordsRange: KeyRange = prefixRange(keyOf(BACKUP_JOB_PREFIX));
 
 export interface StoredJob extends Omit<BackupRecord, 'ts'> {
   readonly ts: string;

@@ -3,10 +3,11 @@
  * and the lease that says which gateway (SQL server) uploads the binlog.
  */
 
-import { type Key, type KeyRange, keyOf, nextKey, physicalMsOf } from '../base/index.ts';
+import { type Key, keyOf, physicalMsOf } from '../base/index.ts';
 import {
   BACKUP_SLOT_KEY,
   type BackupSchedule,
+  backupCredentialsKey,
   inTransaction,
   type JobLease,
   type JobLeases,
@@ -20,15 +21,6 @@ const LEASE_MS = 15_000;
 const TARGET_KEY: Key = keyOf('mshoal:backup:log');
 const SHIPPER_LEASE_KEY: Key = keyOf('mshoal:backup:shipper');
 const LAST_BACKUP_KEY: Key = keyOf('mshoal:backup:last');
-/** The target's URL with its parameters, which may include credentials. */
-const CREDENTIAL_URL_KEY: Key = keyOf('mshoal:backup:access');
-/**
- * The key range that backups exclude. Otherwise, read access to a backup would reveal the credentials to write to it.
- */
-export const secretRange: KeyRange & { readonly end: Key } = {
-  start: CREDENTIAL_URL_KEY,
-  end: nextKey(CREDENTIAL_URL_KEY),
-};
 
 export interface StoredSchedule extends BackupSchedule {
   /** The time of the first backup. The others follow at multiples of the interval. */
@@ -63,7 +55,7 @@ export async function readLogBackupTask(storage: Storage): Promise<LogBackupTask
 }
 
 export async function readCredentialUrl(storage: Storage): Promise<string | undefined> {
-  const value = await storage.getLatest(CREDENTIAL_URL_KEY);
+  const value = await storage.getLatest(backupCredentialsKey);
   return value && Buffer.from(value).toString();
 }
 
@@ -94,14 +86,14 @@ export function writeLogBackupTask(
       throw secondTargetError(found);
     transaction.put(TARGET_KEY, encode(task));
     if (keptFrom !== undefined) transaction.put(BACKUP_SLOT_KEY, Buffer.from(keptFrom));
-    if (access === undefined) transaction.delete(CREDENTIAL_URL_KEY);
-    else transaction.put(CREDENTIAL_URL_KEY, Buffer.from(access));
+    if (access === undefined) transaction.delete(backupCredentialsKey);
+    else transaction.put(backupCredentialsKey, Buffer.from(access));
   });
 }
 
 export function deleteLogBackupTask(storage: Storage): Promise<void> {
   return inTransaction(storage, (transaction) => {
-    for (const key of [TARGET_KEY, SHIPPER_LEASE_KEY, BACKUP_SLOT_KEY, CREDENTIAL_URL_KEY]) transaction.delete(key);
+    for (const key of [TARGET_KEY, SHIPPER_LEASE_KEY, BACKUP_SLOT_KEY, backupCredentialsKey]) transaction.delete(key);
   });
 }
 

@@ -15,16 +15,6 @@ export function rangeOf({ start, end }: PlannedRange): KeyRange {
   return end === '' ? { start: keyFromHex(start) } : { start: keyFromHex(start), end: keyFromHex(end) };
 }
 
-/** Returns the parts of `range` that are outside `other`. */
-export function rangesWithout(range: KeyRange, other: KeyRange): readonly KeyRange[] {
-  const { start, end } = range;
-  if ((other.end !== undefined && other.end <= start) || (end !== undefined && other.start >= end)) return [range];
-  const parts: KeyRange[] = [];
-  if (other.start > start) parts.push({ start, end: other.start });
-  if (other.end !== undefined && (end === undefined || other.end < end)) parts.push({ start: other.end, end });
-  return parts;
-}
-
 /** Returns the parts of `ranges`, which are disjoint and in key order, that are inside `range`. */
 export function rangesWithin({ start, end }: KeyRange, ranges: readonly KeyRange[]): readonly KeyRange[] {
   const first = partitionPoint(0, ranges.length, (at) => isBelow(ranges[at] as KeyRange, start));

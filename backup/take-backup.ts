@@ -12,21 +12,19 @@ import {
   type BinaryLog,
   binlogBeginTs,
   binlogStartKey,
-  channelRange,
   containsCollationKeys,
   containsExtendedSchema,
   containsLeftovers,
   containsPaddedBounds,
+  copiedRanges,
   decodeBinlogStart,
   endUnloggedPeriod,
   rangesOfObjects,
-  relayRange,
   type SqlLayer,
 } from '../sql/index.ts';
 import { type ClusterView, type Storage, TransactionError } from '../tikv-lite/index.ts';
 import { DataFiles } from './data-files.ts';
 import { historyOf, readHistory, type TargetHistory } from './history.ts';
-import { jobRecordsRange } from './job-records.ts';
 import {
   type BackupDataFile,
   type BackupLogPosition,
@@ -44,8 +42,7 @@ import {
   planName,
   readRecord,
 } from './layout.ts';
-import { secretRange } from './log-record.ts';
-import { planRanges, rangesWithin, rangesWithout } from './plan.ts';
+import { planRanges, rangesWithin } from './plan.ts';
 import { isSameScope, type Scope, scopeText } from './scope.ts';
 import { BackupError, type BackupTarget, ignoreBackupError, type TargetLock } from './target.ts';
 import type { JobControl } from './worker-pool.ts';
@@ -162,13 +159,9 @@ function findBaseBackup(backups: readonly Manifest[], { sinceMs, scope }: Snapsh
   return backups.findLast((copy) => copy.timeMs <= sinceMs && isSameScope(copy.scope, scope));
 }
 
-/** Returns the key ranges that a backup at `ts` contains, in key order. It has no credentials, relay logs or backup jobs. */
+/** Returns the key ranges that a backup at `ts` contains, in key order. */
 async function keyRangesToBackUp(storage: Storage, ts: Ts, scope: Scope): Promise<readonly KeyRange[]> {
-  if (scope === undefined)
-    return [secretRange, jobRecordsRange, channelRange, relayRange].reduce<readonly KeyRange[]>(
-      (ranges, omitted) => ranges.flatMap((range) => rangesWithout(range, omitted)),
-      [{ start: MIN_KEY }],
-    );
+  if (scope === undefined) return copiedRanges({ start: MIN_KEY });
   const ranges = await rangesOfObjects(storage.snapshot(ts), scope);
   if (ranges === undefined) throw new BackupError(`${scopeText(scope)} was dropped or renamed as the backup began`);
   return ranges;

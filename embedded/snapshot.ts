@@ -55,12 +55,12 @@ export class Snapshot {
     return read(Buffer.from(new Uint8Array(bytes)), 'the data');
   }
 
-  /** Writes the snapshot to a file atomically. */
+  /** Writes the snapshot atomically to a file that only its owner can read. */
   async save(path: string): Promise<void> {
     if (runtime === 'browser') throw unavailableInBrowser('snapshot.save()', 'Use snapshot.toBytes().');
     const temporary = `${path}.${randomHex(realEnv.random, 8)}.tmp`;
     try {
-      await writeFile(temporary, await this.toBytes());
+      await writeFile(temporary, await this.toBytes(), { mode: 0o600 });
       await renameFile(temporary, path);
     } catch (error) {
       await rm(temporary, { force: true });

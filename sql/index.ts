@@ -26,6 +26,7 @@ export { decodeRecord } from './metadata/json-records.ts';
 export { accountsVersionKey, parseSchemaKey, type SchemaKey } from './metadata/meta-keys.ts';
 export { inTransaction } from './metadata/metadata-transaction.ts';
 export { pagesOf, scanAll, scanLatest } from './metadata/range-scans.ts';
+export { BACKUP_JOB_PREFIX, backupCredentialsKey, copiedRanges } from './metadata/uncopied-ranges.ts';
 export { ColumnarUnavailableError, deserializeError, serializeError } from './offload/failure.ts';
 export type { HelperSettings } from './offload/helper-pool.ts';
 export type { FragmentStream } from './offload/parts.ts';
@@ -139,6 +140,7 @@ export {
 } from './schema/catalog/unlogged-definitions.ts';
 export type { CatalogDatabase } from './schema/catalog/versions/databases.ts';
 export { currentContents } from './schema/current-contents.ts';
+export { maySeeStatementSamples } from './schema/privilege/system-tables.ts';
 export { ScanProgress } from './schema/statistics/scan-progress.ts';
 export { hasTimeZoneDependentRules } from './schema/table/zone-dependence.ts';
 export { type SkewedPeriod, whyTimeIsUnreliable } from './session/cluster/clock-history.ts';
@@ -158,7 +160,6 @@ export {
 export { lockText, tablesById } from './session/monitoring/locks/lock-text.ts';
 export type { TransactionReport } from './session/monitoring/locks/transaction-reports.ts';
 export type { BinlogDumpReader } from './session/replication/binlog-reader.ts';
-export { channelRange } from './session/replication/channels/channel-records.ts';
 export { relayRange } from './session/replication/channels/relay-records.ts';
 export { filterStatementText } from './session/replication/selection/selected-statement.ts';
 export {
@@ -227,3 +228,4 @@ export type {
   StreamDecoder,
   TransactionEnd,
 } from './statement/source-stream.ts';
+export type { StatementAccess } from './statement/statement-access.ts';

@@ -140,6 +140,8 @@ export interface FailedStatement {
 export interface Statements {
   readonly digests: readonly Digest[];
   readonly failures: readonly FailedStatement[];
+  /** The lists are empty because the visitor may not read them. */
+  readonly isHidden?: true;
 }
 
 export interface SlowQuery {
@@ -218,6 +220,7 @@ export interface HeatMap {
 
 export interface DdlJob {
   readonly id: number;
+  /** Empty if the visitor may not see the table or database. */
   readonly name: string;
   readonly type: string;
   readonly state: string;

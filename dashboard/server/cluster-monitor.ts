@@ -12,7 +12,7 @@ import { groupByNode, nodesIn } from '../reports/nodes.ts';
 import { PdObserver } from '../reports/pd-health.ts';
 import type { MetricReport, Sample } from '../reports/samples.ts';
 import { historyOf, loadOf } from './graphs.ts';
-import { heatMapOf } from './heat-map.ts';
+import { type HeatAccess, heatMapOf } from './heat-map.ts';
 import { MemberHistories } from './member-reports.ts';
 import { TtlCachedResult } from './shared-result.ts';
 import { memberOf, roleOf } from './topology.ts';
@@ -93,10 +93,10 @@ export class ClusterMonitor {
     );
   }
 
-  async heat(spanMs: number): Promise<HeatMap> {
+  async heat(spanMs: number, access: HeatAccess): Promise<HeatMap> {
     await this.#heatMapRefresh.get();
     const rounds = this.#heatMapHistories.members.flatMap(({ entries }) => entries);
-    return heatMapOf(rounds, tablesById(this.#sql.catalog.snapshot()), this.#env.clock.nowMs(), spanMs);
+    return heatMapOf(rounds, tablesById(this.#sql.catalog.snapshot()), this.#env.clock.nowMs(), spanMs, access);
   }
 
   async #collectStatus(): Promise<ClusterSnapshot> {

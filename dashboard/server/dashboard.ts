@@ -15,20 +15,14 @@ import { z } from 'zod';
 import { type Address, DiskError, MINUTE_MS, messageOf, reportIfBug } from '../../base/index.ts';
 import { SqlError } from '../../engine/index.ts';
 import type { SqlLayer } from '../../sql/index.ts';
-import {
-  type Actions,
-  type ApiResponses,
-  type Jobs,
-  LOGIN_REQUIRED,
-  SESSION_HEADER,
-  TOKEN_HEADER,
-} from '../reports/api.ts';
+import { type Actions, type ApiResponses, LOGIN_REQUIRED, SESSION_HEADER, TOKEN_HEADER } from '../reports/api.ts';
 import { HISTORY_RETENTION_MS } from '../reports/samples.ts';
 import { kill, planOf, schemaObjects } from './account-queries.ts';
 import { ClusterMonitor } from './cluster-monitor.ts';
 import { type ConsoleOptions, type ConsoleSession, ConsoleSessions, errorText } from './console-sessions.ts';
 import { TtlCachedResult } from './shared-result.ts';
 import { jobs, largestTables, loadActivityView, replication, slowQueries, statements } from './sql-views.ts';
+import { VisibleData } from './visible-data.ts';
 import { addressOf, type Client, isEncrypted, type Visitor, VisitorAuthenticator } from './visitors.ts';
 
 export interface DashboardOptions extends ConsoleOptions {
@@ -161,11 +155,13 @@ export class Dashboard {
   } {
     const { env, sql, address } = this.#options;
     const monitor = new ClusterMonitor(env, sql);
-    const getter = <T>(load: (sql: SqlLayer) => Promise<T>): Handler<T> => {
-      const result = this.#cachedView(load);
-      return () => result.get();
-    };
-    const allJobs = getter(jobs);
+    const filtered =
+      <All, Shown>(result: TtlCachedResult<All>, show: (visible: VisibleData, all: All) => Shown): Handler<Shown> =>
+      async (_, visitor) => {
+        const all = await result.get();
+        return show(new VisibleData(sql, visitor), all);
+      };
+    const slow = this.#cachedView(slowQueries);
     return {
       status: async () => ({
         ...(await monitor.status(problem())),
@@ -175,22 +171,15 @@ export class Dashboard {
         token: this.#authenticator.token,
       }),
       history: (context) => monitor.history(requestedTimeSpanMs(context)),
-      heat: (context) => monitor.heat(requestedTimeSpanMs(context)),
-      tables: getter(largestTables),
-      statements: getter(statements),
-      slow: getter(slowQueries),
-      activity: () => this.#activity.get(),
-      jobs: async (context, visitor) => this.#visibleJobs(await allJobs(context, visitor), visitor),
-      replication: getter(replication),
+      heat: (context, visitor) => monitor.heat(requestedTimeSpanMs(context), new VisibleData(sql, visitor)),
+      tables: filtered(this.#cachedView(largestTables), (visible, all) => visible.tables(all)),
+      statements: filtered(this.#cachedView(statements), (visible, all) => visible.statements(all)),
+      // PROCESS shows the slow queries of all accounts in SQL too.
+      slow: () => slow.get(),
+      activity: filtered(this.#activity, (visible, all) => visible.activity(all)),
+      jobs: filtered(this.#cachedView(jobs), (visible, all) => visible.jobs(all)),
+      replication: filtered(this.#cachedView(replication), (visible, all) => visible.replication(all)),
     };
-  }
-
-  #visibleJobs(all: Jobs, { user, host }: Visitor): Jobs {
-    const { loaded } = this.#options.sql.sessions;
-    if (['BACKUP_ADMIN', 'SUPER'].some((privilege) => loaded.hasGlobalPrivilege(user, host, privilege))) return all;
-    const hidden = { target: '', message: '' };
-    const binlogBackup = all.binlogBackup && { ...all.binlogBackup, ...hidden };
-    return { ...all, binlogBackup, backups: all.backups.map((job) => ({ ...job, ...hidden })) };
   }
 
   #actionHandlers(): { readonly [Name in keyof Actions]: Handler<Actions[Name][1]> } {

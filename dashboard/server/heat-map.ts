@@ -22,8 +22,17 @@ const MAX_ROWS_IN_GROUP = 16;
 
 type Tables = ReturnType<typeof tablesById>;
 
+/** What a visitor may know. The labels of key ranges are values of the table. */
+export interface HeatAccess {
+  seesTable(database: string, table: string): boolean;
+  readsTable(database: string, table: string): boolean;
+  /** This covers the keys of dropped tables. */
+  readonly readsEverything: boolean;
+}
+
 interface NamedTable {
   readonly name: string;
+  readonly isReadable: boolean;
   readonly info: TableInfo;
   readonly partition: string | undefined;
 }
@@ -36,15 +45,17 @@ interface TimedHeat extends TableOrIndexHeat {
 
 type TimeAxis = Omit<HeatMap, 'groups'>;
 
-/** Returns the tables by the ids under which their keys are stored. */
-function tablesByPhysicalId(tables: Tables): ReadonlyMap<number, NamedTable> {
+/** Returns the visible tables by the ids under which their keys are stored. */
+function tablesByPhysicalId(tables: Tables, access: HeatAccess): ReadonlyMap<number, NamedTable> {
   const named = new Map<number, NamedTable>();
   for (const { database, info } of tables.values()) {
+    if (!access.seesTable(database, info.name)) continue;
+    const isReadable = access.readsTable(database, info.name);
     const [name, { partitioning }] = [`${database}.${info.name}`, info];
-    named.set(info.id, { name, info, partition: undefined });
+    named.set(info.id, { name, isReadable, info, partition: undefined });
     for (const { id, partition, subpartition } of partitioning === undefined ? [] : partitionLeaves(partitioning)) {
       const part = partitioning?.partitions[partition];
-      named.set(id, { name, info, partition: (part?.subpartitions[subpartition] ?? part)?.name });
+      named.set(id, { name, isReadable, info, partition: (part?.subpartitions[subpartition] ?? part)?.name });
     }
   }
   return named;
@@ -115,8 +126,21 @@ function heatMapRows(rounds: readonly TimedHeat[], { startMs, columnMs, columns 
   return rows.map(({ range, reads, writes }) => ({ range, reads: rounded(reads), writes: rounded(writes) }));
 }
 
+/** Adds up the rows of all key ranges. */
+function wholeRow(rows: HeatGroup['rows'], { columns }: TimeAxis): HeatGroup['rows'] {
+  const total = (kind: 'reads' | 'writes'): number[] =>
+    Array.from({ length: columns }, (_, at) => sum(rows.map((row) => row[kind][at] ?? 0)));
+  return [{ range: '', reads: total('reads'), writes: total('writes') }];
+}
+
 /** Returns the heat map of the busiest tables and indexes during the last `spanMs`. */
-export function heatMapOf(rounds: readonly HeatSnapshot[], tables: Tables, nowMs: number, spanMs: number): HeatMap {
+export function heatMapOf(
+  rounds: readonly HeatSnapshot[],
+  tables: Tables,
+  nowMs: number,
+  spanMs: number,
+  access: HeatAccess,
+): HeatMap {
   const columnMs = Math.ceil(spanMs / MAX_COLUMNS / SAMPLE_INTERVAL_MS) * SAMPLE_INTERVAL_MS;
   const columns = Math.ceil(spanMs / columnMs);
   // Every store has reported the time up to one heartbeat interval ago.
@@ -129,12 +153,16 @@ export function heatMapOf(rounds: readonly HeatSnapshot[], tables: Tables, nowMs
       appendTo(parts, tableOrIndexKey(heat), { ...heat, fromMs: atMs - intervalMs, toMs: atMs });
     }
   }
-  const named = tablesByPhysicalId(tables);
+  const named = tablesByPhysicalId(tables, access);
+  const rowsOf = (list: readonly TimedHeat[]): HeatGroup['rows'] => {
+    const rows = heatMapRows(list, axis);
+    return access.readsEverything || named.get(list[0]!.tableId)?.isReadable === true ? rows : wholeRow(rows, axis);
+  };
   const busiest = [...parts.values()]
     .map((list) => ({ list, load: sum(list.flatMap(({ bins }) => bins.map(([, reads, writes]) => reads + writes))) }))
     .sort((a, b) => b.load - a.load)
     .slice(0, MAX_ROW_GROUPS)
-    .map(({ list }) => ({ ...list[0]!, ...titleOf(list[0]!, named), rows: heatMapRows(list, axis) }))
+    .map(({ list }) => ({ ...list[0]!, ...titleOf(list[0]!, named), rows: rowsOf(list) }))
     .sort(
       (a, b) =>
         Number(b.tableId > 0) - Number(a.tableId > 0) ||

@@ -14,6 +14,8 @@ import {
 import { gatewayDetails } from './member-reports.ts';
 
 const MAX_ROWS = 100;
+/** A visitor is shown the largest of these that it may see. */
+const MAX_SIZED_TABLES = 10_000;
 
 const RUNNING_STATEMENTS_SQL = `SELECT ID AS id, INSTANCE AS gateway, CONCAT(USER, '@', HOST) AS account, DB AS \`database\`, TIME AS seconds,
   STATE AS state, LEFT(INFO, 1024) AS statement FROM information_schema.CLUSTER_PROCESSLIST
@@ -25,9 +27,11 @@ const SLOW_QUERIES_SQL = `SELECT UNIX_TIMESTAMP(Time) * 1000 AS atMs, INSTANCE A
 
 const TABLE_SIZES_SQL = `SELECT TABLE_SCHEMA AS \`database\`, TABLE_NAME AS name, TABLE_ROWS AS \`rows\`, DATA_LENGTH + INDEX_LENGTH AS bytes
   FROM information_schema.TABLES
-  WHERE TABLE_TYPE = 'BASE TABLE' AND TABLE_SCHEMA NOT IN ('mysql', 'sys', 'performance_schema') ORDER BY bytes DESC, 1, 2 LIMIT 20`;
+  WHERE TABLE_TYPE = 'BASE TABLE' AND TABLE_SCHEMA NOT IN ('mysql', 'sys', 'performance_schema') ORDER BY bytes DESC, 1, 2
+  LIMIT ${MAX_SIZED_TABLES}`;
 
-const DDL_JOBS_SQL = `SELECT JOB_ID AS id, CONCAT_WS('.', j.DB_NAME, NULLIF(j.TABLE_NAME, '')) AS name, JOB_TYPE AS type, STATE AS state,
+const DDL_JOBS_SQL = `SELECT JOB_ID AS id, CONCAT_WS('.', j.DB_NAME, NULLIF(j.TABLE_NAME, '')) AS name,
+  j.DB_NAME AS \`database\`, j.TABLE_NAME AS \`table\`, JOB_TYPE AS type, STATE AS state,
   SCHEMA_STATE AS schemaState, ROW_COUNT AS rowsDone, TABLE_ID AS tableId, UNIX_TIMESTAMP(START_TIME) * 1000 AS startedMs,
   UNIX_TIMESTAMP(END_TIME) * 1000 AS finishedMs
   FROM information_schema.DDL_JOBS j ORDER BY END_TIME IS NULL DESC, JOB_ID DESC LIMIT 30`;
@@ -100,7 +104,7 @@ function transactionOf(report: TransactionReport): api.OpenTransaction {
     account: `${report.user}@${report.host}`,
     startedMs: physicalMsOf(BigInt(report.id) as Ts),
     isIdle: report.stage === null,
-    statement: report.statement ?? report.lastStatement ?? null,
+    statement: report.statement ?? (report.stage === null ? report.lastStatement : null) ?? null,
     locks: report.lockCount,
     writes: report.writeCount,
   };
@@ -150,9 +154,15 @@ async function binlogBackup({ context }: SqlLayer): Promise<api.BinlogBackup | n
   };
 }
 
-export async function jobs(sql: SqlLayer): Promise<api.Jobs> {
+type PlacedDdlJob = api.DdlJob & { readonly database: string; readonly table: string };
+
+export interface JobsOfAll extends api.Jobs {
+  readonly ddl: readonly PlacedDdlJob[];
+}
+
+export async function jobs(sql: SqlLayer): Promise<JobsOfAll> {
   const [ddl, reports, known = []] = await Promise.all([
-    systemRows<Omit<api.DdlJob, 'rows'> & { readonly tableId: number }>(sql, DDL_JOBS_SQL),
+    systemRows<Omit<PlacedDdlJob, 'rows'> & { readonly tableId: number }>(sql, DDL_JOBS_SQL),
     gatewayDetails<JobsReport>(sql.context, 'jobs'),
     sql.context.backups?.jobs(),
   ]);

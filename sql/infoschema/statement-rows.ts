@@ -5,6 +5,7 @@
 
 import { createHash } from 'node:crypto';
 import type { DateTime } from '../../engine/index.ts';
+import { maySeeStatementSamples } from '../schema/privilege/system-tables.ts';
 import type { StatementTotals } from '../session/monitoring/account-activity.ts';
 import type { StatementWork } from '../session/monitoring/session-usage.ts';
 import type { StatementSummary } from '../session/monitoring/statement-summaries.ts';
@@ -49,9 +50,10 @@ function* digestSummaryRows(context: VirtualContext): Generator<VirtualRow> {
   }
 }
 
-/** Requires the PROCESS privilege, because the rows include other accounts' statements. */
+/** The rows have other accounts' statements, so they need PROCESS and the privilege on the digest table. */
 function* statementErrorRows(context: VirtualContext): Generator<VirtualRow> {
-  if (!context.statement.access.hasGlobalPrivilege('PROCESS')) return;
+  const { access } = context.statement;
+  if (!access.hasGlobalPrivilege('PROCESS') || !maySeeStatementSamples(access)) return;
   const timeOf = timeConverter(context);
   for (const summary of context.server.summaries.all()) {
     if (summary.lastFailure === undefined) continue;

@@ -27,6 +27,7 @@ import {
   tableIdOfKey,
   UTC,
 } from '../../engine/index.ts';
+import { withoutSecrets } from '../../parser/index.ts';
 import { type Reader, rangeContains } from '../../tikv-lite/index.ts';
 import { encodeCounter, encodeRecord, parseCounter } from '../metadata/json-records.ts';
 import {
@@ -48,6 +49,7 @@ import {
   unfinishedTableCopiesRange,
 } from '../metadata/meta-keys.ts';
 import { pagesOf, scanAll } from '../metadata/range-scans.ts';
+import { copiedRanges } from '../metadata/uncopied-ranges.ts';
 import { BackedUpSchema, dataRanges } from './catalog/backed-up-schema.ts';
 import { allTables } from './catalog/catalog-snapshot.ts';
 import { encodeTable } from './catalog/meta-json.ts';
@@ -59,10 +61,17 @@ import type { TableRowCount } from './statistics/table-count.ts';
 import { summaryOf } from './statistics/table-summary.ts';
 
 const METADATA = prefixRange(keyOf('m'));
-/** Relay logs are left out without being read, because they may not fit in memory. */
-const RELAY_LOGS = prefixRange(keyOf('mshoal:replica:relay:'));
 /** These records describe past or unfinished work, and may quote its statements, rows or errors. */
-const WORK_RECORDS = ['binlog:notes', 'binlog:order', 'hidden-table', 'replica:report', 'ttl', 'xa'];
+const WORK_RECORDS = [
+  'backup',
+  'binlog:notes',
+  'binlog:order',
+  'hidden-table',
+  'replica:report',
+  'replica:xa',
+  'ttl',
+  'xa',
+];
 const OMITTED_METADATA = [
   endedJobs,
   recycleBin,
@@ -90,10 +99,7 @@ function isCopiedUnchanged(key: Key): boolean {
 
 /** Yields the pairs in pages, in no particular order. Unfinished schema changes are rolled back in them. */
 export async function* currentContents(source: Source): AsyncGenerator<readonly KvPair[]> {
-  const metadata = [
-    ...(await scanAll(source.reader, { ...METADATA, end: RELAY_LOGS.start })),
-    ...(await scanAll(source.reader, { ...METADATA, start: RELAY_LOGS.end as Key })),
-  ];
+  const metadata = (await Promise.all(copiedRanges(METADATA).map((range) => scanAll(source.reader, range)))).flat();
   const schema = new BackedUpSchema(metadata);
   const version = parseCounter(schema.get(schemaVersionKey));
   yield metadata.filter(({ key }) => isCopiedUnchanged(key));
@@ -152,7 +158,13 @@ class CurrentRows {
     const columns = this.#table.columns.map((column) =>
       this.#unusedDefaults.has(column.id) ? { ...column, originDefault: undefined } : column,
     );
-    return { ...this.#table, columns };
+    const { options } = this.#table;
+    const connection = options['connection'];
+    return {
+      ...this.#table,
+      columns,
+      ...(connection && { options: { ...options, connection: withoutSecrets(connection) } }),
+    };
   }
 }
 

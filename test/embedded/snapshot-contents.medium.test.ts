@@ -1,12 +1,14 @@
 /** A snapshot holds the current contents of a database, and nothing of its history. */
 
 import { deepEqual, equal, ok, rejects } from 'node:assert/strict';
-import { mkdtemp, readdir, rm } from 'node:fs/promises';
+import { mkdtemp, readdir, readFile, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { inflateRawSync } from 'node:zlib';
+import { createConnection } from 'mysql2/promise';
 import { Shoal, Snapshot } from '../../embedded/index.ts';
+import { startServer } from '../support/server-process.ts';
 
 /** It is short enough to stay in one piece in an index key, and to have one encoding in Base64. */
 const SECRET = 'zzzzzzz';
@@ -112,6 +114,28 @@ test('snapshots during online schema changes and large commits are consistent', 
     deepEqual((await copy.query('SELECT COUNT(*) AS c FROM t GROUP BY n')).rows, [{ c: 5000 }]);
     await copy.run('ADMIN CHECK TABLE t; ALTER TABLE t ADD later INT');
   }
+});
+
+test('a snapshot holds no credential for another system, and only its owner can read its file', async (t) => {
+  const directory = await mkdtemp(join(tmpdir(), 'shoal-snapshot-'));
+  t.after(() => rm(directory, { recursive: true, force: true }));
+  const dataDirectory = join(directory, 'data');
+  const server = await startServer({ dataDirectory });
+  t.after(() => server.kill());
+  const client = await createConnection(server.url);
+  await client.query(`CHANGE REPLICATION SOURCE TO SOURCE_HOST = '127.0.0.1', SOURCE_PASSWORD = '${SECRET}'`);
+  await client.query(`BACKUP LOGS TO '${join(directory, 'backup')}'`);
+  await client.query('CREATE DATABASE d');
+  await client.query(`CREATE TABLE d.t (id INT) CONNECTION = 'mysql://user:${SECRET}@host/d/t'`);
+  await client.end();
+  await server.kill();
+  await using db = await Shoal.create({ dataDir: dataDirectory });
+  const path = join(directory, 'saved');
+  await (await db.snapshot()).save(path);
+  const contents = inflateRawSync((await readFile(path)).subarray(12)).toString('latin1');
+  equal(/zzzzzzz|mshoal:backup/.exec(contents)?.[0], undefined);
+  ok(contents.includes('mysql://user:xxxxxx@host/d/t'));
+  if (process.platform !== 'win32') equal((await stat(path)).mode & 0o777, 0o600);
 });
 
 test('concurrent saves to one path succeed', async (t) => {

@@ -66,7 +66,7 @@ function TransactionSummary({ transaction, nowMs }: { readonly transaction: Open
   const { connectionId, account, startedMs, statement, locks } = transaction;
   return (
     <>
-      <code class="clamped">{statement ?? '(the statement is unknown)'}</code>
+      <code class="clamped">{statement ?? '(the statement is unknown or hidden)'}</code>
       <p class="quiet">
         Connection {connectionId} of {account}, open for {duration(Math.max(0, nowMs - startedMs))}, with{' '}
         {plural(locks, 'lock')}.

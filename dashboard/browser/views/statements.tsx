@@ -50,6 +50,16 @@ function StatementButton({ details, show }: { readonly details: Details; readonl
   );
 }
 
+function Hidden() {
+  return (
+    <Empty title="This account may not see statements">
+      <p>
+        It needs <code>SELECT</code> on <code>performance_schema.events_statements_summary_by_digest</code>.
+      </p>
+    </Empty>
+  );
+}
+
 function digestDetails(digest: Digest): Details {
   const perExecution = (total: number): string => decimal(total / digest.count);
   return {
@@ -94,28 +104,34 @@ function Digests({ matches, show }: ListProps) {
   return (
     <Card title="Digests" note="by total time since each gateway started">
       <Await view={useView('statements', INTERVAL_MS)}>
-        {({ digests }) => (
-          <Table<Digest>
-            columns={[
-              wideColumn('Statement', (digest) => <StatementButton details={digestDetails(digest)} show={show} />),
-              column('Database', ({ database }) => database ?? '–'),
-              {
-                title: 'Total time',
-                sortKey: ({ totalMs }) => totalMs,
-                cell: ({ totalMs }) => <Meter share={totalMs / (digests[0]?.totalMs || 1)} label={duration(totalMs)} />,
-              },
-              numeric('Count', (digest) => digest.count, count),
-              numeric('Mean', (digest) => digest.totalMs / digest.count, duration),
-              numeric('p99', ({ p99Ms }) => p99Ms, duration),
-              numeric('Mean rows read', (digest) => digest.rowsExamined / digest.count, count),
-            ]}
-            rows={digests.filter(({ text, database }) => matches(digestText(text ?? ''), database))}
-            keyOf={({ database, text }) => `${database} ${text}`}
-            empty={
-              <Empty title={digests.length === 0 ? 'No statement has run yet' : 'No statement matches the filter'} />
-            }
-          />
-        )}
+        {({ digests, isHidden }) =>
+          isHidden ? (
+            <Hidden />
+          ) : (
+            <Table<Digest>
+              columns={[
+                wideColumn('Statement', (digest) => <StatementButton details={digestDetails(digest)} show={show} />),
+                column('Database', ({ database }) => database ?? '–'),
+                {
+                  title: 'Total time',
+                  sortKey: ({ totalMs }) => totalMs,
+                  cell: ({ totalMs }) => (
+                    <Meter share={totalMs / (digests[0]?.totalMs || 1)} label={duration(totalMs)} />
+                  ),
+                },
+                numeric('Count', (digest) => digest.count, count),
+                numeric('Mean', (digest) => digest.totalMs / digest.count, duration),
+                numeric('p99', ({ p99Ms }) => p99Ms, duration),
+                numeric('Mean rows read', (digest) => digest.rowsExamined / digest.count, count),
+              ]}
+              rows={digests.filter(({ text, database }) => matches(digestText(text ?? ''), database))}
+              keyOf={({ database, text }) => `${database} ${text}`}
+              empty={
+                <Empty title={digests.length === 0 ? 'No statement has run yet' : 'No statement matches the filter'} />
+              }
+            />
+          )
+        }
       </Await>
     </Card>
   );
@@ -175,23 +191,27 @@ function Failures({ matches }: ListProps) {
   return (
     <Card title="Errors" note="the latest failure of each digest">
       <Await view={useView('statements', INTERVAL_MS)}>
-        {({ failures }) => (
-          <Table<FailedStatement>
-            columns={[
-              wideColumn('Statement', cell),
-              column('Database', ({ database }) => database ?? '–'),
-              numeric('Failures', (failure) => failure.count, count),
-              numeric('Latest', ({ atMs }) => atMs, timestampText),
-            ]}
-            rows={failures.filter(({ statement, digest, message, database }) =>
-              matches(statement, digest, message, database),
-            )}
-            keyOf={({ database, digest }) => `${database} ${digest}`}
-            empty={
-              <Empty title={failures.length === 0 ? 'No statement has failed' : 'No statement matches the filter'} />
-            }
-          />
-        )}
+        {({ failures, isHidden }) =>
+          isHidden ? (
+            <Hidden />
+          ) : (
+            <Table<FailedStatement>
+              columns={[
+                wideColumn('Statement', cell),
+                column('Database', ({ database }) => database ?? '–'),
+                numeric('Failures', (failure) => failure.count, count),
+                numeric('Latest', ({ atMs }) => atMs, timestampText),
+              ]}
+              rows={failures.filter(({ statement, digest, message, database }) =>
+                matches(statement, digest, message, database),
+              )}
+              keyOf={({ database, digest }) => `${database} ${digest}`}
+              empty={
+                <Empty title={failures.length === 0 ? 'No statement has failed' : 'No statement matches the filter'} />
+              }
+            />
+          )
+        }
       </Await>
     </Card>
   );

@@ -1,5 +1,7 @@
 /** The system tables that every account may read, and those that require an additional privilege. */
 
+import type { StatementAccess } from '../../statement/statement-access.ts';
+
 const SCHEMA = 'information_schema';
 
 export function isInformationSchema(database: string): boolean {
@@ -32,4 +34,9 @@ export function isReadableByAll(database: string, table: string): boolean {
 /** Returns whether every account may see that the database exists. */
 export function isVisibleToAll(database: string): boolean {
   return isInformationSchema(database) || database.toLowerCase() === 'performance_schema';
+}
+
+/** Statement digests, their samples and their errors show the values and names of all accounts. */
+export function maySeeStatementSamples(access: StatementAccess): boolean {
+  return access.tablePrivileges('performance_schema', 'events_statements_summary_by_digest').has('SELECT');
 }

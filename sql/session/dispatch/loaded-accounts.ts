@@ -4,6 +4,7 @@ import type { AccountSource } from '../../protocol/mysql/session-port.ts';
 import { AccountAccess } from '../../schema/privilege/account-access.ts';
 import { type Account, type AccountCredentials, credentialsOf } from '../../schema/privilege/account-store.ts';
 import type { RoleSettings } from '../../schema/privilege/roles.ts';
+import type { StatementAccess } from '../../statement/statement-access.ts';
 import { isPasswordExpired } from '../state/account-limits.ts';
 import type { ServerContext } from '../state/server-context.ts';
 
@@ -32,11 +33,13 @@ export class LoadedAccounts implements AccountSource {
 
   /** Whether a client of this name and address would hold the privilege on *.* after logging in. No password is checked. */
   hasGlobalPrivilege(user: string, host: string, privilege: string): boolean {
+    return this.accessOf(user, host)?.hasGlobalPrivilege(privilege) === true;
+  }
+
+  /** Returns the privileges that a client of this name and address would have after logging in. */
+  accessOf(user: string, host: string): StatementAccess | undefined {
     const account = this.match(user, host);
-    return (
-      account !== undefined &&
-      new AccountAccess(this.#server.accounts, account, host, this.#roleSettings).hasGlobalPrivilege(privilege)
-    );
+    return account && new AccountAccess(this.#server.accounts, account, host, this.#roleSettings);
   }
 
   findAccount(user: string, host: string): AccountCredentials | undefined {

@@ -10,12 +10,14 @@ import { HeatHistory } from '../../../dashboard/reports/heat-history.ts';
 import { historyOf } from '../../../dashboard/server/graphs.ts';
 import { heatMapOf } from '../../../dashboard/server/heat-map.ts';
 import { MemberHistories } from '../../../dashboard/server/member-reports.ts';
-import { indexPrefix, recordKey } from '../../../engine/index.ts';
+import { indexPrefix, recordKey, type TableInfo } from '../../../engine/index.ts';
 import { type MemberReport, QueryStatistics } from '../../../sql/index.ts';
 import type { FlowListener } from '../../../tikv-lite/index.ts';
 import { SimulatedWorld } from '../../simulation/env/simulated-world.ts';
 
 const MINUTE_MS = 60_000;
+
+const READS_EVERYTHING = { seesTable: () => true, readsTable: () => true, readsEverything: true };
 
 test('one hour of metrics is recorded even if the dashboard is not open', async () => {
   const world = new SimulatedWorld(1);
@@ -135,7 +137,7 @@ test('the heat map separates the tables, indexes and key ranges of one region', 
   history.record([region([row(7, -1), row(7, 1000), row(7, 1001), keyOf('mx')], [entry], 100)], 10_000);
   time.nowMs = 25_000;
   history.record([region([`${row(7, 1002)}\0\0` as Key, recordKey(7 as TableId, '\0'.repeat(8))], [], 100)], 10_000);
-  const { groups } = heatMapOf(history.since(0), new Map(), 40_000, 30_000);
+  const { groups } = heatMapOf(history.since(0), new Map(), 40_000, 30_000, READS_EVERYTHING);
   const busy = groups.flatMap(({ table, part, rows }) =>
     rows
       .filter(({ reads, writes }) => sum([...reads, ...writes]) > 0)
@@ -147,6 +149,15 @@ test('the heat map separates the tables, indexes and key ranges of one region', 
     ['Table 7', 'index 2', '0x016162630000…', [0, 0, 0], [10, 0, 0]],
     ['Metadata', '', '', [10, 0, 0], [0, 0, 0]],
   ]);
+  const tables = new Map([[7, { database: 'd', info: { id: 7, name: 't', indexes: [] } as unknown as TableInfo }]]);
+  const labels = (sees: boolean, reads: boolean): string[] => {
+    const access = { seesTable: () => sees, readsTable: () => reads, readsEverything: false };
+    const [group] = heatMapOf(history.since(0), tables, 40_000, 30_000, access).groups;
+    return [group?.table ?? '', group?.rows[0]?.range ?? '', String(group?.rows[0]?.reads)];
+  };
+  assert.deepEqual(labels(true, true), ['d.t', '-128 – -1', '10,5,5']);
+  assert.deepEqual(labels(true, false), ['d.t', '', '30,10,10'], 'the labels of ranges are values');
+  assert.deepEqual(labels(false, false), ['Table 7', '', '30,10,10']);
 });
 
 test('heat map statistics stay within a size limit without changing the total of the recorded load', () => {

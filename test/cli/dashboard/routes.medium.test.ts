@@ -55,6 +55,40 @@ test('the dashboard shows failed statements with their errors, the tables and th
   assert.equal((await dashboard.view('slow')).isLogOn, false);
 });
 
+test('an account sees only the values and names that it could read in SQL', async () => {
+  await client.query("CREATE USER monitor IDENTIFIED BY 'm'");
+  await client.query('GRANT PROCESS ON *.* TO monitor');
+  await client.query('CREATE DATABASE vault');
+  await client.query('CREATE TABLE vault.card (pan CHAR(9) PRIMARY KEY)');
+  await client.query("INSERT INTO vault.card VALUES ('4111-4111')");
+  await assert.rejects(client.query("INSERT INTO vault.card VALUES ('4111-4111')"));
+  await client.query("CHANGE REPLICATION SOURCE TO SOURCE_HOST = 'vault-source'");
+  const holder = await createConnection(server.url);
+  const monitor = await createConnection({ port: server.sqlPort, user: 'monitor', password: 'm' });
+  try {
+    await holder.query('BEGIN');
+    await holder.query("DELETE FROM vault.card WHERE pan = '4111-4111'");
+    const seen = async (view: string): Promise<string> => {
+      const response = await fetch(`${page}api/${view}`, { headers: basic('monitor', 'm') });
+      assert.equal(response.status, 200, view);
+      return response.text();
+    };
+    const views = ['statements', 'tables', 'activity', 'jobs', 'replication'];
+    // The views are cached, so this waits until they have the secrets.
+    for (const view of views) while (!(await (await fetch(`${page}api/${view}`)).text()).includes('vault'));
+    for (const view of [...views, 'status', 'history', 'heat', 'slow'])
+      assert.doesNotMatch(await seen(view), /vault|4111-/, view);
+    assert.deepEqual((await monitor.query('TABLE information_schema.STATEMENT_ERRORS'))[0], []);
+    await client.query('GRANT SELECT ON performance_schema.* TO monitor');
+    await client.query('GRANT SELECT ON vault.* TO monitor');
+    for (const view of views) assert.match(await seen(view), /vault/, view);
+    assert.match(await seen('statements'), /Duplicate entry '4111-4111'/);
+  } finally {
+    await Promise.all([holder.end(), monitor.end()]);
+    await client.query('RESET REPLICA ALL');
+  }
+});
+
 test('a store reports the size of its disk', async () => {
   const { blocks, bsize } = await statfs(dataDirectory);
   const [rows] = await client.query('SELECT CAPACITY FROM information_schema.TIKV_STORE_STATUS');

@@ -10,6 +10,7 @@ import { type JobLease, newFencingToken } from '../../../coordination/membership
 import { decodeRecord, encodeRecord } from '../../../metadata/json-records.ts';
 import { inTransaction } from '../../../metadata/metadata-transaction.ts';
 import { scanAll } from '../../../metadata/range-scans.ts';
+import { CHANNEL_KEY_PREFIX } from '../../../metadata/uncopied-ranges.ts';
 import { progressKey, putProgress, readProgress } from '../../../schema/catalog/replica-progress.ts';
 import type { LogPosition } from '../../../statement/binary-log.ts';
 import type { ReplicaProgress } from '../../../statement/replica-progress.ts';
@@ -71,9 +72,8 @@ export interface StoredChannel {
   readonly progress: ReplicaProgress;
 }
 
-const CHANNEL_KEY_PREFIX = 'mshoal:replica:channel:';
 /** The settings of all channels, which include the passwords for their sources. */
-export const channelRange: KeyRange = prefixRange(keyOf(CHANNEL_KEY_PREFIX));
+const channelRange: KeyRange = prefixRange(keyOf(CHANNEL_KEY_PREFIX));
 /** Holds the `FilterRules` with which a new channel starts. */
 export const globalFilterKey: Key = keyOf('mshoal:replica:filter');
 

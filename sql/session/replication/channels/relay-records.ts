@@ -8,6 +8,7 @@ import { RELAY_DATA_PREFIX, type Reader, type Storage, type Transaction } from '
 import { readRecord } from '../../../metadata/json-records.ts';
 import { inTransaction } from '../../../metadata/metadata-transaction.ts';
 import { firstPage } from '../../../metadata/range-scans.ts';
+import { RELAY_LOG_PREFIX } from '../../../metadata/uncopied-ranges.ts';
 import type { LogPosition } from '../../../statement/binary-log.ts';
 import type { AppliedPosition } from '../../../statement/replica-progress.ts';
 import type { SourceDefaults, SourceServer } from '../../../statement/source-stream.ts';
@@ -35,15 +36,14 @@ export interface RelayHead {
   readonly source?: RelaySource | undefined;
 }
 
-const PREFIX = 'mshoal:replica:relay:';
 const NUMBER_DIGITS = 20;
 const DELETED_KEYS_PER_TRANSACTION = 16;
 
 /** The relay logs of all channels. */
-export const relayRange: KeyRange = prefixRange(keyOf(PREFIX));
+export const relayRange: KeyRange = prefixRange(keyOf(RELAY_LOG_PREFIX));
 
 export function relayHeadKey(channel: string): Key {
-  return keyOf(`${PREFIX}head:${channel}`);
+  return keyOf(`${RELAY_LOG_PREFIX}head:${channel}`);
 }
 
 export function readRelayHead(reader: Reader, channel: string): Promise<RelayHead | undefined> {
