@@ -2,7 +2,7 @@
 
 import { readFileSync } from 'node:fs';
 import { ExpectedError, type Logger, messageOf, textFileBytes } from '../base/index.ts';
-import { splitScript } from '../parser/index.ts';
+import { holdsSecret, splitScript, withoutForeignQuote } from '../parser/index.ts';
 import { CapturingWriter, hasNoBackslashEscapes, type SqlLayer } from '../sql/index.ts';
 import { hasInvalidText, NOT_UTF8_HINT, withSyntaxHint } from './shell/script-hints.ts';
 
@@ -27,7 +27,10 @@ export async function runInitScript({ catalog, sessions }: SqlLayer, path: strin
       try {
         await session.query(Buffer.from(sql), new CapturingWriter());
       } catch (error) {
-        const reason = error instanceof Error ? withSyntaxHint(error.message) : String(error);
+        const text = Buffer.from(sql).toString();
+        const message = withoutForeignQuote(messageOf(error), text);
+        // The log must not get a secret, and messages quote values.
+        const reason = withSyntaxHint(holdsSecret(text) ? message.replace(/'.*/s, '<secret>') : message);
         throw new ExpectedError(
           `${path}: the statement at line ${line} failed: ${reason}. Earlier statements took effect: undo them, or remove the data ` +
             'directory, before the next start',

@@ -11,6 +11,8 @@ process.env['UV_THREADPOOL_SIZE'] ??= '48';
 // Callers report gRPC errors, so the library's own logging is turned off.
 process.env['GRPC_VERBOSITY'] ??= 'NONE';
 
+const isServer = /^(start|playground|pd|store|sql|binlog|columnar)$/.test(process.argv[2] ?? '');
+
 /**
  * The memory budget allows for a young generation of 48 MiB, as in Node 20 and 22. Later versions take up to four times
  * that, and a running process cannot change it. A server therefore replaces itself with one that has the flag.
@@ -18,7 +20,6 @@ process.env['GRPC_VERBOSITY'] ??= 'NONE';
 function limitYoungGeneration(): void {
   const { argv, env, execArgv, execPath, versions } = process;
   const { execve } = process as { execve?: (file: string, args: string[], variables: typeof env) => void };
-  const isServer = /^(start|playground|pd|store|sql|binlog|columnar)$/.test(argv[2] ?? '');
   const isNewNode = Number.parseInt(versions.node, 10) > 22 && !('bun' in versions || 'deno' in versions);
   // The call would close an IPC channel or a debugger's connection, and the permission model may forbid it.
   const flags = `${env['NODE_OPTIONS'] ?? ''} ${execArgv.join(' ')}`;
@@ -28,7 +29,20 @@ function limitYoungGeneration(): void {
     execve?.(execPath, [execPath, ...execArgv, '--max-semi-space-size=16', ...argv.slice(1)], env);
 }
 
+/**
+ * Every user of the machine can read a command line. That of a client can hold a secret almost anywhere: in a flag, a URL
+ * or SQL. A server keeps one that holds none, because it tells several servers apart.
+ */
+function hideArguments(): void {
+  const [command = '', ...rest] = process.argv.slice(2);
+  const mayHoldSecret = !isServer || rest.some((arg) => /^--[\w-]*(token|password|secret)|:\/\/.*[@?]/i.test(arg));
+  // On Windows, the title is that of the console window.
+  if (mayHoldSecret && process.platform !== 'win32' && require.main === module)
+    process.title = /^[a-z]+$/.test(command) ? `shoal ${command}` : 'shoal';
+}
+
 limitYoungGeneration();
+hideArguments();
 
 // The build bundles cli/main.ts into this file.
 const { runCommand } = require('../program/main.js') as { runCommand(): Promise<void> };

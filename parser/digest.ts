@@ -7,10 +7,10 @@
 import { binaryToText } from '../engine/index.ts';
 import { tokenize } from './lexer.ts';
 import { unquoteName } from './quoting.ts';
+import { secretOffset } from './secret-detection.ts';
 import { sourceOf } from './source.ts';
 import { DEFAULT_PARSER_MODE, type ParserMode } from './sql-mode.ts';
 import { LITERAL_TOKENS, TOKEN, type TokenList } from './tokens.ts';
-import { unquotedPasswordAt } from './unquoted-password.ts';
 
 /** Only this much of a longer statement is read, because the rest is normally the rows of an INSERT. */
 const MAX_DIGEST_INPUT_BYTES = 16_384;
@@ -55,7 +55,8 @@ const OPERAND_WORDS = new Set(['END', 'NULL', 'TRUE', 'FALSE', 'NOW', 'CURDATE']
 export function digestText(text: Uint8Array | string, mode: ParserMode = DEFAULT_PARSER_MODE): string {
   const isLong = text.length > MAX_DIGEST_INPUT_BYTES;
   const source = sourceOf(isLong ? text.slice(0, MAX_DIGEST_INPUT_BYTES) : text);
-  const pieces = new Digest(tokenize(source, 0, mode)).normalizedTokens();
+  const tokens = tokenize(source, 0, mode);
+  const pieces = new Digest(tokens).normalizedTokens(secretOffset(tokens, mode));
   if (isLong) pieces.length = 1 + pieces.findLastIndex((piece) => piece.endsWith(MORE_ROWS_SUFFIX));
   const joined = pieces.join(' ').replaceAll('@ ', '@');
   return joined.length > MAX_DIGEST_CHARACTERS ? `${joined.slice(0, MAX_DIGEST_CHARACTERS)}...` : joined;
@@ -111,11 +112,11 @@ class Digest {
     this.#tokens = tokens;
   }
 
-  normalizedTokens(): string[] {
-    const { types } = this.#tokens;
-    const unquoted = unquotedPasswordAt(this.#tokens);
+  /** One placeholder replaces the text from the offset `hiddenFrom` on. */
+  normalizedTokens(hiddenFrom = Number.POSITIVE_INFINITY): string[] {
+    const { types, starts } = this.#tokens;
     for (let at = 0; at < types.length && types[at] !== TOKEN.end; at++) {
-      if (at === unquoted) return [...this.#outputTokens, VALUE_PLACEHOLDER];
+      if (starts[at]! >= hiddenFrom) return [...this.#outputTokens, VALUE_PLACEHOLDER];
       this.#appendToken(at, types[at]!);
     }
     return this.#outputTokens;
@@ -128,7 +129,8 @@ class Digest {
   #appendToken(at: number, type: number): void {
     const pieces = this.#outputTokens;
     const symbol = this.#tokens.symbols[at]!;
-    if (VALUE_TYPES.has(type)) {
+    // An unterminated string is a value too.
+    if (VALUE_TYPES.has(type) || (type === TOKEN.invalid && /^\w*['"]/.test(this.#textOf(at)))) {
       if (type === TOKEN.integer && this.#isOrdinal(at)) pieces.push(this.#textOf(at));
       else this.#appendPlaceholder();
     } else if (type === TOKEN.quotedIdentifier) pieces.push(backtickQuoted(this.#textOf(at)));

@@ -43,7 +43,7 @@ export {
   quoteStringFor,
   unquoteName,
 } from './quoting.ts';
-export { mentionsPassword, textForLogs, textForProcessList } from './secret-text.ts';
+export { holdsSecret, textForLogs, textForProcessList, textForSamples, withoutForeignQuote } from './secret-text.ts';
 export { type ScriptItem, ScriptSplitter, type SplitOptions, splitScript } from './split-script.ts';
 export { DEFAULT_PARSER_MODE, type ParserMode } from './sql-mode.ts';
 export type * from './statement.ts';

@@ -1,17 +1,18 @@
 /**
  * Redacts secrets from SQL text for logs. If a statement mentions passwords or keys, its keywords and account names are
- * kept, every other value becomes `<secret>` as in MySQL, and its comments are dropped.
+ * kept, every other value becomes `<secret>` as in MySQL, and its comments are dropped. So is all text from a syntax
+ * error on.
  */
 
 import { binaryToText } from '../engine/index.ts';
-import { tokenize } from './lexer.ts';
+import { hasSecretWord, secretOffset, statementTokens } from './secret-detection.ts';
 import { sourceOf } from './source.ts';
 import { DEFAULT_PARSER_MODE, type ParserMode } from './sql-mode.ts';
 import { LITERAL_TOKENS, TOKEN, type TokenList } from './tokens.ts';
-import { unquotedPasswordAt } from './unquoted-password.ts';
 import { withoutSecrets } from './url-secrets.ts';
 
-const SECRET_KEYWORDS = /PASSWORD|PASSWD|IDENTIFIED|CRYPT|SECRET|CREDENTIAL|ACCESS.?KEY|TOKEN/i;
+/** These words are common in applications, so only the logs react to them. */
+const COMMON_SECRET_WORDS = /PASSWD|SECRET|CREDENTIAL|ACCESS.?KEY|TOKEN/i;
 const SECRET = '<secret>';
 
 const VALUE_TOKEN_TYPES: ReadonlySet<number> = new Set([...LITERAL_TOKENS, TOKEN.invalid]);
@@ -23,36 +24,44 @@ const TOKENS_BEFORE_ACCOUNTS: ReadonlySet<string> = new Set(['USER', 'EXISTS', '
 
 /** Returns the redacted text. It never throws, because invalid SQL may contain a password too. */
 export function textForLogs(text: string, mode: ParserMode = DEFAULT_PARSER_MODE): string {
-  if (!SECRET_KEYWORDS.test(text)) return withoutSecrets(text);
-  const source = sourceOf(text);
-  const statements: string[] = [];
-  for (let from = 0; from < source.length; ) {
-    const tokens = tokenize(source, from, mode);
-    statements.push(redactLiterals(tokens));
-    from = Math.max(tokens.nextStatement, from + 1);
-  }
-  return statements.join('; ');
-}
-
-/**
- * Returns whether a text may contain a password or an encryption key. The other words that `textForLogs` reacts to are
- * common in applications.
- */
-export function mentionsPassword(text: string): boolean {
-  return /PASSWORD|IDENTIFIED|CRYPT/i.test(text);
+  return withoutSecrets(redacted(text, mode, COMMON_SECRET_WORDS.test(text)) ?? text);
 }
 
 /** Returns a statement's text as the process list shows it. */
 export function textForProcessList(text: string, mode: ParserMode): string {
-  return mentionsPassword(text) ? textForLogs(text, mode) : withoutSecrets(text);
+  return withoutSecrets(redacted(text, mode, false) ?? text);
 }
 
-function redactLiterals(tokens: TokenList): string {
+/** Returns the text with the credentials of URLs masked, or null if it may hold another password or a key. */
+export function textForSamples(text: string, mode: ParserMode = DEFAULT_PARSER_MODE): string | null {
+  return redacted(text, mode, false) === undefined ? withoutSecrets(text) : null;
+}
+
+/** Returns whether the text may hold a password or a key. Its error messages then may too, because they quote values. */
+export function holdsSecret(text: string, mode?: ParserMode): boolean {
+  return textForSamples(text, mode) !== text;
+}
+
+/** Returns undefined if no statement of the text holds a secret. */
+function redacted(text: string, mode: ParserMode, hasCommonWord: boolean): string | undefined {
+  const all = [...statementTokens(sourceOf(text), mode)];
+  const isKnown = hasCommonWord || hasSecretWord(text);
+  if (!isKnown && all.every((tokens) => secretOffset(tokens, mode) === undefined)) return undefined;
+  const statements: string[] = [];
+  for (const tokens of all) {
+    const offset = secretOffset(tokens, mode, true) ?? Number.POSITIVE_INFINITY;
+    statements.push(redactLiterals(tokens, offset));
+    // A semicolon after the error may be part of the secret.
+    if (Number.isFinite(offset)) break;
+  }
+  return statements.join('; ');
+}
+
+function redactLiterals(tokens: TokenList, hiddenFrom: number): string {
   const pieces: string[] = [];
-  const unquoted = unquotedPasswordAt(tokens);
   for (let at = 0; at < tokens.types.length && tokens.types[at] !== TOKEN.end; at++) {
     if (at > 0 && tokens.starts[at]! > tokens.ends[at - 1]!) pieces.push(' ');
-    if (at === unquoted) return pieces.join('') + SECRET;
+    if (tokens.starts[at]! >= hiddenFrom) return pieces.join('') + SECRET;
     pieces.push(shouldRedactToken(tokens, at) ? SECRET : textOf(tokens, at));
   }
   return pieces.join('');
@@ -76,4 +85,14 @@ function isAccount(tokens: TokenList, at: number): boolean {
   if (TOKENS_BEFORE_ACCOUNTS.has(tokens.symbols[at - 1] ?? '')) return true;
   if (textOf(tokens, at - 1) === '@') return !shouldRedactToken(tokens, at - 2);
   return textOf(tokens, at + 1).startsWith('@');
+}
+
+/**
+ * Removes the quotation from a syntax error unless it comes from `checked`, a text that holds no secret. The error of
+ * PREPARE can quote the value of a variable.
+ */
+export function withoutForeignQuote(message: string, checked: string): string {
+  return message.replace(/ near '(.*)'(?= at line \d+$)/s, (whole, quote: string) =>
+    checked.includes(quote) ? whole : ` near ${SECRET}`,
+  );
 }

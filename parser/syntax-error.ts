@@ -5,6 +5,21 @@ import { withoutSecrets } from './url-secrets.ts';
 
 const MAX_NEAR_TEXT_LENGTH = 80;
 
+/** Error 1064. */
+export class SqlSyntaxError extends SqlError {
+  readonly #offset: number;
+
+  constructor(message: string, offset: number) {
+    super(1064, '42000', message);
+    this.#offset = offset;
+  }
+
+  /** The byte offset of the token that the message quotes first. */
+  get offset(): number {
+    return this.#offset;
+  }
+}
+
 export function misplacedInto(): SqlError {
   const rule = 'INTO is not allowed inside subqueries, and must be placed at end of UNION clauses.';
   return new SqlError(3954, 'HY000', `Misplaced INTO clause, ${rule}`);
@@ -26,10 +41,10 @@ export function syntaxError(source: string, at: number, problem?: string): SqlEr
   // Secrets are masked before the text is cut, because what follows a secret may be what identifies it.
   const rest = withoutSecrets(source.slice(at, end), source);
   const near = binaryToText(rest.slice(0, MAX_NEAR_TEXT_LENGTH)).replace(/\ufffd$/, '');
-  if (problem !== undefined) return new SqlError(1064, '42000', `${problem} near '${near}' at line ${line}`);
+  if (problem !== undefined) return new SqlSyntaxError(`${problem} near '${near}' at line ${line}`, at);
   const manual = 'check the manual that corresponds to your MySQL server version';
   const message = `You have an error in your SQL syntax; ${manual} for the right syntax to use near '${near}' at line ${line}`;
-  return new SqlError(1064, '42000', message);
+  return new SqlSyntaxError(message, at);
 }
 
 /** Returns the error for exceeding a nesting limit in `limits.ts`. */

@@ -58,10 +58,7 @@ export function withLoginFlags(command: Command): Command {
     .option('-h, --host <address>', 'the host of the server', '127.0.0.1')
     .option('-P, --port <port>', 'the MySQL port of the server', parsePort, 4000)
     .option('-u, --user <name>', 'the account to log in as', 'root')
-    .option(
-      '-p, --password <password>',
-      'the password, as -pPASSWORD; -p alone asks for it. MYSQL_PWD also works, and does not appear in process lists',
-    )
+    .option('-p, --password <password>', 'the password, as -pPASSWORD; -p alone asks for it. MYSQL_PWD also works')
     .addOption(new Option('--ask-password').hideHelp())
     .option('--ssl-mode <mode>', `${SSL_MODES.join(', ')} (default: PREFERRED, or VERIFY_CA with --ssl-ca)`, sslModeOf)
     .option('--ssl-ca <file>', "the CA certificate that signed the server's certificate (PEM)")

@@ -1,21 +1,39 @@
 /** The rows of information_schema.DDL_JOBS, with TiDB's columns. */
 
+import { composeTs } from '../../base/index.ts';
+import { DEFAULT_PARSER_MODE, textForProcessList } from '../../parser/index.ts';
 import type { DdlJob } from '../schema/catalog/ddl-job.ts';
 import { listJobs } from '../schema/catalog/job-list.ts';
+import { oldestRecoverable } from '../schema/catalog/recycle-bin.ts';
+import type { StatementAccess } from '../statement/statement-access.ts';
 import { localTime, type RowProviders, type VirtualContext, type VirtualRow } from './virtual-rows.ts';
 
 /** The text of these jobs is the body of a stored program. */
 const STORED_PROGRAM_JOB_PATTERN = / (procedure|function|trigger|event)$/;
 
+function seesObject(access: StatementAccess, { database, table, type }: DdlJob): boolean {
+  if (STORED_PROGRAM_JOB_PATTERN.test(type)) return false;
+  return table === '' ? access.seesDatabase(database) : access.seesTable(database, table);
+}
+
+/** The job of an object that is gone belongs to the past, and needs the privilege at its time too. */
+async function visibleJobs({ catalog, server, statement }: VirtualContext, jobs: readonly DdlJob[]): Promise<DdlJob[]> {
+  const oldest = await oldestRecoverable(server.storage);
+  const visible: DdlJob[] = [];
+  for (const job of jobs.filter((each) => seesObject(statement.access, each))) {
+    const isInDatabase = catalog.database(job.database)?.info.id === job.databaseId;
+    const exists = isInDatabase && (job.table === '' || catalog.table(job.database, job.table)?.id === job.tableId);
+    const ts = composeTs(job.createMs, 0);
+    const isCovered = exists || job.endMs === 0 || statement.access.hasGlobalPrivilege('SELECT');
+    if (isCovered || (ts >= oldest && seesObject(await statement.access.at(ts), job))) visible.push(job);
+  }
+  return visible;
+}
+
 async function ddlJobs(context: VirtualContext): Promise<VirtualRow[]> {
   const { access, evaluation } = context.statement;
   const jobs = await listJobs(context.server.storage);
   const seesAll = access.hasGlobalPrivilege('PROCESS', 'SUPER');
-  const mayKnow = ({ database, table, type }: DdlJob): boolean => {
-    if (seesAll) return true;
-    if (STORED_PROGRAM_JOB_PATTERN.test(type)) return false;
-    return table === '' ? access.seesDatabase(database) : access.seesTable(database, table);
-  };
   /** The text defines the table or view, so it takes the privileges of SHOW CREATE TABLE or SHOW CREATE VIEW. */
   const mayRead = ({ database, table, type }: DdlJob): boolean => {
     if (seesAll) return true;
@@ -23,7 +41,7 @@ async function ddlJobs(context: VirtualContext): Promise<VirtualRow[]> {
     return type === 'create view' ? held.has('SHOW VIEW') : held.size > 0;
   };
 
-  return jobs.filter(mayKnow).map((job) => ({
+  return (seesAll ? jobs : await visibleJobs(context, jobs)).map((job) => ({
     JOB_ID: job.id,
     DB_NAME: job.database,
     TABLE_NAME: job.table,
@@ -36,7 +54,7 @@ async function ddlJobs(context: VirtualContext): Promise<VirtualRow[]> {
     START_TIME: localTime(job.startMs, evaluation.timeZone),
     END_TIME: localTime(job.endMs, evaluation.timeZone),
     STATE: job.state,
-    QUERY: mayRead(job) ? job.query : null,
+    QUERY: mayRead(job) ? textForProcessList(job.query, DEFAULT_PARSER_MODE) : null,
   }));
 }
 

@@ -1,11 +1,12 @@
 /** Tests the SQL shell against an in-memory server that is initialized by a script. */
 
-import { equal, match } from 'node:assert/strict';
+import { doesNotMatch, equal, match } from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { after, before, test } from 'node:test';
 import { type ServerProcess, startServer } from '../support/server-process.ts';
 
@@ -97,4 +98,34 @@ test('a command of another client is explained, and does not swallow the next st
   const { output } = await shell(['--force'], `${commands.join('\n')}\nSELECT 6 * 7;`);
   equal(output.match(/^ERROR.*(has no command|takes)/gm)?.length, commands.length, output);
   match(output, /\b42\b/);
+});
+
+test('the command line of the shell does not keep its secrets', { skip: process.platform !== 'linux' }, async () => {
+  await shell(['-e', "CREATE USER hidden IDENTIFIED BY 'hunter'"]);
+  const child = spawn(process.execPath, [MAIN, 'shell', '--port', String(server.sqlPort), '-uhidden', '-phunter']);
+  child.stdin.write('SELECT 1;\n');
+  await once(child.stdout, 'data');
+  const shown = await readFile(`/proc/${child.pid}/cmdline`, 'utf8');
+  child.stdin.end();
+  await once(child, 'close');
+  equal(shown.replace(/\0+$/, ''), 'shoal shell');
+});
+
+test('the error of an init script does not quote a password', async () => {
+  const init = join(directory, 'misspelled.sql');
+  await writeFile(init, "CREATE USER u IDENTIFED BY 'hunter';");
+  const child = spawn(process.execPath, [
+    MAIN,
+    'start',
+    '--memory',
+    '--sql-port',
+    '0',
+    '--status-port',
+    '0',
+    '--init',
+    init,
+  ]);
+  const log = await text(child.stderr);
+  match(log, /line 1 failed: .* near <secret>/);
+  doesNotMatch(log, /hunter/);
 });

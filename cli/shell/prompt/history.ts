@@ -5,7 +5,7 @@
 
 import { readFileSync, writeFileSync } from 'node:fs';
 import { tryOr } from '../../../base/index.ts';
-import { mentionsPassword, withoutSecrets } from '../../../parser/index.ts';
+import { holdsSecret } from '../../../parser/index.ts';
 
 const MAX_ENTRIES = 1000;
 /** Longer entries, such as pasted dumps, are not remembered. */
@@ -32,7 +32,7 @@ export class History {
   add(entry: string): void {
     if (entry.trim() === '' || entry.length > MAX_ENTRY_LENGTH) return;
     this.#entries = prependEntry(entry, this.#entries);
-    if (mentionsPassword(entry) || withoutSecrets(entry) !== entry) return;
+    if (holdsSecret(entry)) return;
     const lines = prependEntry(entry, this.#read()).map((each) => `${each.replaceAll('\n', '\r')}\n`);
     // If the home directory is not writable, only the history is lost.
     tryOr(undefined, () => writeFileSync(this.#path, lines.join(''), { mode: 0o600 }));

@@ -2,7 +2,7 @@
 
 import { detachString } from '../../../base/index.ts';
 import type { SqlError } from '../../../engine/index.ts';
-import { mentionsPassword, type ParserMode, textForProcessList } from '../../../parser/index.ts';
+import { type ParserMode, textForProcessList } from '../../../parser/index.ts';
 import { MAX_HISTORY_STATEMENTS, MAX_SUMMARY_SAMPLE_CHARACTERS } from './limits.ts';
 import type { StatementWork } from './session-usage.ts';
 
@@ -52,10 +52,9 @@ export class FinishedStatement {
     return textForProcessList(this.#textBuffer.toString('utf8', 0, this.#textBytes).trim(), this.#mode);
   }
 
-  /** The message is dropped if `sent`, the statement's text, may hold a password, because messages quote values. */
-  setFailure({ errno, sqlState, message }: SqlError, sent: string): void {
-    const isSecret = mentionsPassword(sent) || textForProcessList(sent, this.#mode) !== sent;
-    this.failure = { errno, sqlState, message: isSecret ? '' : detachString(message.slice(0, MAX_MESSAGE_CHARACTERS)) };
+  /** The message must be free of secrets. */
+  setFailure({ errno, sqlState, message }: Pick<SqlError, 'errno' | 'sqlState' | 'message'>): void {
+    this.failure = { errno, sqlState, message: detachString(message.slice(0, MAX_MESSAGE_CHARACTERS)) };
   }
 }
 

@@ -4,7 +4,7 @@
  */
 
 import { type Clock, detachString, LruCache, MICROS_PER_MS, memoized } from '../../../base/index.ts';
-import { digestText, mentionsPassword, type ParserMode, withoutSecrets } from '../../../parser/index.ts';
+import { digestText, type ParserMode, textForSamples } from '../../../parser/index.ts';
 import { StatementTotals } from './account-activity.ts';
 import { MAX_STATEMENT_SUMMARIES, MAX_SUMMARY_SAMPLE_CHARACTERS } from './limits.ts';
 import { statementEvent } from './statement-events.ts';
@@ -21,6 +21,8 @@ const MAX_CACHED_SQL_BYTES = 256;
 const MAX_CACHED_PREPARED_SQL_BYTES = 2_048;
 /** The limit of the cache from normalized-text hash to summary. Many hashes can share one digest. */
 const MAX_CACHED_HASHES = 4 * MAX_STATEMENT_SUMMARIES;
+/** This much of a statement is searched for secrets before its start is kept as a sample. */
+const MAX_SEARCHED_SAMPLE_BYTES = 16 * MAX_SUMMARY_SAMPLE_CHARACTERS;
 /** Summaries are evicted in batches, so that an execution does not have to maintain their order. */
 const SUMMARIES_PER_EVICTION = MAX_STATEMENT_SUMMARIES / 8;
 
@@ -95,14 +97,13 @@ export class StatementSummary extends StatementTotals {
     else for (let at = 0; at < LATENCY_BUCKETS; at++) own[at]! += its[at]!;
   }
 
-  /** The message is dropped if `sent`, the statement's text, may hold a password: messages quote values. */
-  recordFailure(failure: StatementFailure, sent: string, atMs: number): void {
-    const isSecret = mentionsPassword(sent);
+  /** `failure` and `sample` must be free of secrets. */
+  recordFailure(failure: StatementFailure, sample: string | null, atMs: number): void {
     // The strings are copied. An error object retains its stack, and a sliced string retains its source.
     this.lastFailure = {
       errno: failure.errno,
-      message: isSecret ? '' : detachString(failure.message),
-      sample: isSecret ? null : detachString(withoutSecrets(sent).slice(0, MAX_SUMMARY_SAMPLE_CHARACTERS)),
+      message: detachString(failure.message),
+      sample: sample === null ? null : detachString(sample.slice(0, MAX_SUMMARY_SAMPLE_CHARACTERS)),
       atMs,
     };
   }
@@ -175,8 +176,9 @@ export class StatementSummaries {
     const known = this.#byDigest.get(key);
     if (known !== undefined) return known;
     if (this.#byDigest.size >= MAX_STATEMENT_SUMMARIES) this.#evictLeastRecentlyUsed();
-    const sent = text.toString('utf8', 0, MAX_SUMMARY_SAMPLE_CHARACTERS);
-    const sample = mentionsPassword(sent) || mentionsPassword(digest) ? null : withoutSecrets(sent);
+    // What identifies a secret may follow the part that is kept.
+    const shown = textForSamples(text.toString('utf8', 0, MAX_SEARCHED_SAMPLE_BYTES), mode);
+    const sample = shown === null ? null : detachString(shown.slice(0, MAX_SUMMARY_SAMPLE_CHARACTERS));
     const summary = new StatementSummary(schema, digest, sample);
     this.#byDigest.set(key, summary);
     return summary;

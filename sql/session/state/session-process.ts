@@ -5,7 +5,7 @@
 
 import type { Ts, ValueOrPromise } from '../../../base/index.ts';
 import { type SqlError, sqlErrors } from '../../../engine/index.ts';
-import { textForProcessList } from '../../../parser/index.ts';
+import { textForProcessList, textForSamples, withoutForeignQuote } from '../../../parser/index.ts';
 import type { ConnectionIdentity } from '../../protocol/mysql/session-port.ts';
 import { Capability } from '../../protocol/mysql/wire/constants.ts';
 import { splitAccountName } from '../../schema/privilege/account-store.ts';
@@ -341,8 +341,12 @@ export class SessionProcess implements Process {
     finished.work = this.usage.work;
     if (error !== undefined) {
       const sent = text.toString('utf8', 0, MAX_SHOWN_STATEMENT_CHARACTERS).trim();
-      finished.setFailure(error, sent);
-      summary.recordFailure(error, sent, endedMs);
+      const sample = textForSamples(sent, sqlMode);
+      // Messages quote values.
+      const message = sample === sent ? withoutForeignQuote(error.message, sent) : '';
+      const failure = { errno: error.errno, sqlState: error.sqlState, message };
+      finished.setFailure(failure);
+      summary.recordFailure(failure, sample, endedMs);
     }
     summary.addExecution(finished);
     this.#activity.statementsOf(summary.event).add(finished);

@@ -205,10 +205,13 @@ test("the caller of a routine cannot send the definer's privileges into the past
 
 test('the recycle bin holds only what the account could read when it was dropped', async () => {
   await run(root, 'CREATE TABLE emptied SELECT v FROM note', `GRANT ALL ON ${db}.* TO ${old}`);
+  await mark();
   await run(root, 'TRUNCATE TABLE emptied', `DROP DATABASE ${db}`, `CREATE DATABASE ${db}`);
   await run(root, `GRANT ALL ON ${db}.* TO ${late}`, `GRANT ALL ON back.* TO ${late}, ${old}`);
   const count = 'SELECT COUNT(*) FROM information_schema.RECYCLE_BIN';
   assert.deepEqual([await runAs(late, count), await runAs(old, count)], [[0], [4]]);
+  const jobs = 'SELECT DISTINCT TABLE_NAME FROM information_schema.DDL_JOBS WHERE TABLE_NAME <> ""';
+  assert.deepEqual([await runAs(late, jobs), await runAs(old, jobs)], [[], ['emptied']]);
   for (const sql of ['FLASHBACK TABLE note', 'RECOVER TABLE emptied', `FLASHBACK DATABASE ${db} TO back`])
     await assert.rejects(runAs(late, sql), { errno: 1105, message: /Can't find dropped/ }, sql);
   assert.deepEqual(await runAs(old, `FLASHBACK DATABASE ${db} TO back`, 'SELECT v FROM back.note'), ['private']);

@@ -156,6 +156,10 @@ test('the process list and statement logs hide the passwords and secret keys in 
     "RESTORE DATABASE * FROM 's3://id:hunter/hunter@bucket/folder'",
     "BACKUP LOGS TO 'bucket/folder?key:hunter'",
     "PREPARE s FROM 'CREATE USER x IDENTIFIED BY hunter'",
+    "CREATE USER x IDENTIFED BY 'hunter'",
+    "SET PASWORD = 'hunter'",
+    "SET @s = 'CREATE USER x IDENTIFIED BY hunter'; PREPARE s FROM @s",
+    "CREATE TABLE nowhere.t (a INT) CONNECTION = 'mysql://user:hunter@host/d/t'",
   ]) {
     await assert.rejects(root.query(sql), sql);
   }
@@ -169,6 +173,10 @@ test('the process list and statement logs hide the passwords and secret keys in 
     assert.match(shown, /IDENTIFIED BY/, table);
     assert.doesNotMatch(shown, /hunter/, table);
   }
+  assert.doesNotMatch(
+    JSON.stringify(await rowsOf(root, 'TABLE performance_schema.events_statements_history')),
+    /hunter/,
+  );
 });
 
 test('changing which rows the TTL of a table expires needs the DELETE privilege', async () => {
