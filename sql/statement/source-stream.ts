@@ -40,6 +40,8 @@ export interface SourceDefaults {
   readonly product?: SourceServer['product'] | undefined;
   /** The source has lower_case_table_names = 1. */
   readonly foldsNames?: boolean | undefined;
+  /** The source has partial_revokes on, so its database grants are not patterns. */
+  readonly hasLiteralGrants?: boolean | undefined;
 }
 
 export interface SourceStatement {

@@ -8,11 +8,12 @@ import { resultOf } from '../../session/dispatch/internal-session.ts';
 import { CapturingWriter } from '../../session/state/capture.ts';
 import { toUtf8 } from '../../session/state/client-text.ts';
 import type { ReplicatedStep } from '../../statement/replica-progress.ts';
-import type { SourceStatement } from '../../statement/source-stream.ts';
+import type { SourceDefaults, SourceStatement } from '../../statement/source-stream.ts';
 import { traitsOf } from '../../statement/traits.ts';
 import type { ApplierFilter, StatementToApply } from './applier-filter.ts';
 import type { ApplierSession } from './applier-session.ts';
 import { withAccountChange } from './grant-account-clauses.ts';
+import { withEscapedDatabase } from './literal-grants.ts';
 import { type DialectRewriteContext, translateSourceStatement } from './source-dialect.ts';
 
 const SAVEPOINT = /^(SAVEPOINT|ROLLBACK TO|RELEASE SAVEPOINT) /i;
@@ -47,7 +48,11 @@ export class ReplicatedStatement {
   static async prepare(
     applier: ApplierSession,
     source: SourceStatement,
-    { filter, ...dialect }: Pick<DialectRewriteContext, 'foldsNames' | 'warn'> & { readonly filter: ApplierFilter },
+    {
+      filter,
+      hasLiteralGrants,
+      ...dialect
+    }: SourceDefaults & Pick<DialectRewriteContext, 'warn'> & { readonly filter: ApplierFilter },
   ): Promise<ReplicatedStatement | undefined> {
     const { session, client } = applier;
     const database = source.usesDatabase ? filter.rewriteDatabase(source.database) : source.database;
@@ -66,8 +71,18 @@ export class ReplicatedStatement {
       parsing: plans.parseOptions,
     });
     const { statement } = own;
+    const { accounts } = client.session.server;
+    const escapes =
+      hasLiteralGrants === true &&
+      !accounts.hasLiteralDatabaseGrants &&
+      (statement.kind === 'grant' || statement.kind === 'revoke');
     const selected = filter
       .statementsToApply(own, schema, { invoker: source.invoker, sqlMode: state.sqlMode })
+      .map((each) =>
+        escapes
+          ? { ...each, text: withEscapedDatabase(each.text, { database, sqlMode: state.sqlMode, accounts }) }
+          : each,
+      )
       .flatMap((each) => (statement.kind === 'grant' ? withAccountChange(each, plans.parseOptions) : each));
     if (selected.length === 0) return undefined;
     // Temporary tables are not replicated in row format, but their removal may be logged.

@@ -44,6 +44,11 @@ export function databaseMatches(pattern: string, database: string): boolean {
   return wildcardMatch(tokenizePattern(pattern), [...database]);
 }
 
+/** Returns the pattern that matches only this database. */
+export function patternOfDatabase(database: string): string {
+  return database.replace(/[_%\\]/g, '\\$&');
+}
+
 /** Whether `pattern` matches every database that the pattern `other` matches. */
 export function patternCovers(pattern: string, other: string): boolean {
   return wildcardMatch(tokenizePattern(pattern), tokenizePattern(other));

@@ -134,7 +134,7 @@ export async function openServerContext(
   for (const variable of persisted.ignoredNames())
     options.logger?.warn(
       { variable },
-      'a persisted value has no effect and is not applied; remove it with RESET PERSIST',
+      'a persisted value that Shoal cannot honor is ignored; set the variable again, or run RESET PERSIST',
     );
   const usage = new AccountUsage(env.clock);
   const status = new ServerStatus(env.clock);

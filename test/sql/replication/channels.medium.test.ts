@@ -56,6 +56,21 @@ async function eventsFrom(connection: typeof pair.source, { file, position }: { 
   );
 }
 
+test('the database grants of a source with partial_revokes do not become patterns', async () => {
+  const granted = async (): Promise<unknown> =>
+    (await firstRow(pair.replica, "SELECT GROUP_CONCAT(Db) AS names FROM mysql.db WHERE User = 'tenant'"))['names'];
+  await pair.onSource('CREATE USER tenant', 'GRANT SELECT ON old_1.* TO tenant');
+  await pair.catchUp();
+  await pair.onSource('SET GLOBAL partial_revokes = ON');
+  await pair.follow();
+  await pair.onSource('GRANT SELECT ON app_1.* TO tenant', 'REVOKE SELECT ON old_1.* FROM tenant');
+  await pair.catchUp();
+  assert.equal(String(await granted()), 'app\\_1');
+  await pair.onSource('REVOKE SELECT ON app_1.* FROM tenant', 'SET GLOBAL partial_revokes = OFF');
+  await pair.catchUp();
+  assert.equal(await granted(), null);
+});
+
 test('a channel keeps its continuity id across restarts, and loses it when it may have left a change out', async () => {
   const continuity = async (): Promise<unknown> =>
     (await firstRow(pair.replica, 'SELECT CONTINUITY_ID AS id FROM information_schema.REPLICATION_CONTINUITY'))['id'];

@@ -3,6 +3,7 @@
 import { tryOr } from '../../../../base/index.ts';
 import { quoteIdentifier, quoteString } from '../../../../parser/index.ts';
 import { accountName } from '../../../schema/privilege/account-store.ts';
+import { patternOfDatabase } from '../../../schema/privilege/granted.ts';
 import { isInternalAccount } from '../../replication/selection/selection.ts';
 
 /** The values of a row by lower-case column name. NULL is undefined. */
@@ -161,9 +162,10 @@ function statementsFromUserRow(row: DumpedRow): readonly DumpedStatement[] {
 
 function statementsFromDatabaseRow(row: DumpedRow): readonly DumpedStatement[] {
   const [database, privileges] = [text(row, 'db'), privilegesFromFlagColumns(row)];
-  const [level, escaped] = [database, database.replace(/[_%\\]/g, '\\$&')].map(
-    (name) => `${quoteIdentifier(name)}.*`,
-  ) as [string, string];
+  const [level, escaped] = [database, patternOfDatabase(database)].map((name) => `${quoteIdentifier(name)}.*`) as [
+    string,
+    string,
+  ];
   const statements = grant(row, privileges, level);
   const sql = grant(row, privileges, escaped)[0]?.sql;
   if (escaped === level || sql === undefined) return statements;

@@ -28,5 +28,12 @@ export async function readSourceDefaults(
       (day, i) => zone?.offsetSecondsAt((Date.parse(day) / 1000) * MICROS_PER_SECOND) === Number(offsets[i]),
     );
   });
-  return { systemTimeZone, timeZone: timeZone ?? undefined, foldsNames: lowerCase === '1' };
+  // MariaDB and MySQL 5.7 do not have the variable.
+  const [, partialRevokes] = await connection.query("SHOW GLOBAL VARIABLES LIKE 'partial_revokes'");
+  return {
+    systemTimeZone,
+    timeZone: timeZone ?? undefined,
+    foldsNames: lowerCase === '1',
+    hasLiteralGrants: partialRevokes === 'ON',
+  };
 }
