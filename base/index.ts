@@ -102,6 +102,7 @@ export type { ChildProcess, ProcessExit, Processes } from './env/processes.ts';
 export { randomHex } from './env/random-hex.ts';
 export { readDirectly, writeDirectly } from './env/real/direct-socket.ts';
 export { loadInstalled, programDirectory } from './env/real/installed-package.ts';
+export { canIdentifyPeers, isPeerSameUser, markPeerAsSameUser } from './env/real/peer-user.ts';
 export { realEnv } from './env/real/real-env.ts';
 export { realOutsideFiles } from './env/real/real-outside-files.ts';
 export { backgroundProcesses, connectToParent, realProcesses } from './env/real/real-processes.ts';
