@@ -12,6 +12,7 @@ import { runBrowser } from './browser/main.ts';
 import { runCapacity } from './capacity/main.ts';
 import { runClusterBench } from './cluster/main.ts';
 import { runColumnar } from './columnar/main.ts';
+import { runConnections } from './connections/main.ts';
 import { runContention } from './contention/main.ts';
 import { runDashboard } from './dashboard/main.ts';
 import { runFill } from './disk/fill.ts';
@@ -57,6 +58,7 @@ const benchmarks: Readonly<Record<string, (argv: readonly string[]) => Promise<n
   ch: runCh,
   cluster: runClusterBench,
   columnar: runColumnar,
+  connections: runConnections,
   contention: runContention,
   dashboard: runDashboard,
   dml: runDml,

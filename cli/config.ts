@@ -439,7 +439,7 @@ const httpSection = z.strictObject({
   ),
   'trusted-proxies': sqlKey(
     z.preprocess(parseList, z.array(network)).default([]),
-    'The addresses or CIDR networks of the proxies whose `X-Forwarded-For` header names the client. They can claim any address, so list nothing else.',
+    'The addresses or CIDR networks of the proxies that may end TLS for SQL over HTTP, the dashboard and Flight SQL, and whose `X-Forwarded-For` header names the client of SQL over HTTP. They can claim any address, so list nothing else.',
   ),
   'session-timeout-s': sqlKey(
     seconds.default(60),

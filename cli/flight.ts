@@ -2,7 +2,7 @@
 
 import type { Address, ResourceStack } from '../base/index.ts';
 import type { RpcCertificate } from '../base/rpc/index.ts';
-import type { MySqlServer, SqlLayer, TlsCredentials } from '../sql/index.ts';
+import type { HttpProxies, MySqlServer, SqlLayer, TlsCredentials } from '../sql/index.ts';
 import type { ProcessContext } from './assembly/process.ts';
 import { isLoopback } from './certificates/exposure.ts';
 import type { ServerCertificate } from './certificates/server-certificate.ts';
@@ -11,6 +11,7 @@ export interface FlightFrontEnd {
   readonly sql: SqlLayer;
   readonly server: MySqlServer;
   readonly certificate: ServerCertificate;
+  readonly proxies: HttpProxies;
 }
 
 function toRpcCertificate({ certificate, key }: TlsCredentials): RpcCertificate {
@@ -20,7 +21,7 @@ function toRpcCertificate({ certificate, key }: TlsCredentials): RpcCertificate 
 /** Returns the address of the endpoint, or undefined if it is disabled. */
 export async function openFlight(
   { env, config: { flight } }: ProcessContext,
-  { sql, server, certificate }: FlightFrontEnd,
+  { sql, server, certificate, proxies }: FlightFrontEnd,
   opened: ResourceStack,
 ): Promise<Address | undefined> {
   if (flight.mode === 'off') return undefined;
@@ -32,6 +33,7 @@ export async function openFlight(
     version: () => sql.context.version,
     newConnectionId: () => server.newConnectionId(),
     address: { host, port },
+    proxies,
     certificate: isEncrypted ? toRpcCertificate(await certificate.current()) : undefined,
     onRenewal: (listener: (renewed: RpcCertificate) => void) =>
       certificate.onChange((next) => listener(toRpcCertificate(next))),

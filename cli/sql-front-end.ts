@@ -35,6 +35,7 @@ import {
   requireVariable,
   type SqlLayer,
   type SqlOptions,
+  TrustedProxies,
 } from '../sql/index.ts';
 import type { ChangeFeed, ClusterView, Storage } from '../tikv-lite/index.ts';
 import type { Assembly } from './assembly/assembly.ts';
@@ -51,6 +52,7 @@ import { serverGreeting } from './greeting.ts';
 import { columnarSettings, queryWorkerSettings } from './helper-settings.ts';
 import { runInitScript } from './init-script.ts';
 import { type LocalClusterMember, localMemberReport } from './members/own-report.ts';
+import { loadRootPassword, rootPasswordHint } from './root-password.ts';
 import { resolveSecureFilePriv } from './secure-folder.ts';
 import { openHttpPort } from './sql-over-http/http-port.ts';
 import { MetricHistory } from './status/metric-history.ts';
@@ -253,6 +255,8 @@ export async function openSqlFrontEnd(assembly: Assembly, options: SqlFrontEndOp
     checkRevocationLists: (variable, path) => revocations.read({ [variable]: path }),
   };
   const sql = opened.add(await openConfiguredSqlLayer(assembly, maxConnections, options, { history, clientTls }));
+  const rootPassword = await loadRootPassword(env, config, keyDirectory);
+  if (rootPassword !== undefined) sql.sessions.loaded.acceptOwnerPassword(rootPassword);
   if (settings.init !== '') await runInitScript(sql, settings.init, log);
   await reloadRevocations().catch((error: unknown) => {
     reportIfBug(error);
@@ -291,6 +295,7 @@ export async function openSqlFrontEnd(assembly: Assembly, options: SqlFrontEndOp
   options.registerMetrics(metrics, skew);
   processStatus.exportMetricsTo(metrics);
   history.start(metrics);
+  const proxies = new TrustedProxies({ networks: config.http['trusted-proxies'] });
   const source: StatusSource = {
     role: 'SQL server',
     metrics,
@@ -305,7 +310,7 @@ export async function openSqlFrontEnd(assembly: Assembly, options: SqlFrontEndOp
     secureContext: () => server.secureContext(),
     dashboard: async () => {
       const { Dashboard } = await import('../dashboard/server/index.ts');
-      return Dashboard.open({ env, sql, server, address: sqlAddress });
+      return Dashboard.open({ env, sql, server, proxies, address: sqlAddress });
     },
     status: () => ({
       version: sql.context.version,
@@ -317,11 +322,11 @@ export async function openSqlFrontEnd(assembly: Assembly, options: SqlFrontEndOp
     }),
   };
   const status = await processStatus.serve(source, opened);
-  const flight = await openFlight(parts, { sql, server, certificate }, opened);
+  const flight = await openFlight(parts, { sql, server, certificate, proxies }, opened);
   const { advertisedHost } = description.listeners;
   const http = await openHttpPort(
     parts,
-    { sql, server, certificate, advertisedHost, maxSockets: sockets.http },
+    { sql, server, certificate, advertisedHost, proxies, maxSockets: sockets.http },
     opened,
   );
   warnIfBlocked(log, status.address, '--status-port');
@@ -333,7 +338,7 @@ export async function openSqlFrontEnd(assembly: Assembly, options: SqlFrontEndOp
       ...(flight === undefined ? [] : [{ role: 'flight', address: flight }]),
       ...(http === undefined ? [] : [{ role: 'http', address: http.address }]),
     ],
-    greeting: serverGreeting(sqlAddress, status.address, http?.address),
+    greeting: serverGreeting(sqlAddress, status.address, http?.address) + (await rootPasswordHint(env, keyDirectory)),
     settle: async () => {
       await status.settle();
       await certificate.current();

@@ -141,6 +141,8 @@ export interface Mysql2Options {
 export interface Listening extends AsyncDisposable {
   /** mysql://root@127.0.0.1:PORT/DATABASE, or for a socket mysql://root@localhost/DATABASE?socketPath=PATH */
   readonly url: string;
+  /** Empty, unless the system cannot tell which of its users connects. Then root needs this one, which is also in `url`. */
+  readonly password: string;
   /** The port, or 0 for a socket. */
   readonly port: number;
   /** The absolute path of the Unix socket, if there is one. */

@@ -60,8 +60,8 @@ export interface Backend {
   createDatabaseIfMissing(name: string): Promise<void>;
   changes(options: Partial<TableChangesOptions>): Promise<ChangeSource>;
   fetch(request: PlainRequest): Promise<PlainResponse>;
-  /** Serves the MySQL protocol on a stream. */
-  accept(client: Duplex, isUnixSocket: boolean): void;
+  /** Serves the MySQL protocol on a stream. With `ownerPassword`, a client can log in as a root that has no password. */
+  accept(client: Duplex, isUnixSocket: boolean, ownerPassword?: string): void;
   /** Returns an in-memory copy of the current contents. */
   copy(): Promise<MemoryEngine>;
   /** Replaces the contents, and closes all connections. It does not modify `data`. */

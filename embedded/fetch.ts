@@ -5,7 +5,13 @@ import { HttpEndpoint, type HttpExchange, type HttpHeaders } from '../sql/index.
 import type { Instance } from './instance.ts';
 
 const SESSION_TIMEOUT_MS = 60_000;
-const LOCAL_CLIENT = { host: 'localhost', tls: false, tlsDetails: () => undefined };
+const LOCAL_CLIENT = {
+  host: 'localhost',
+  tls: false,
+  isReadableOnNetwork: false,
+  isOwner: () => true,
+  tlsDetails: () => undefined,
+};
 
 /** A request in a form that can be passed to another tab. */
 export interface PlainRequest {

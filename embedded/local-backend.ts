@@ -100,8 +100,11 @@ export class LocalBackend implements Backend {
     await endpoint?.close();
   }
 
-  accept(client: Duplex, isUnixSocket: boolean): void {
-    void this.#withInstance(async ({ server }) => server.accept(client, isUnixSocket));
+  accept(client: Duplex, isUnixSocket: boolean, ownerPassword?: string): void {
+    void this.#withInstance(async ({ server, sql }) => {
+      if (ownerPassword !== undefined) sql.sessions.loaded.acceptOwnerPassword(ownerPassword);
+      server.accept(client, isUnixSocket);
+    });
   }
 
   copy(): Promise<MemoryEngine> {

@@ -238,7 +238,7 @@ export class Shoal extends Statements implements AsyncDisposable {
   async listen(portOrPath: number | string = 0): Promise<Listening> {
     if (runtime === 'browser') throw unavailableInBrowser('db.listen()');
     const { database } = this.#settings;
-    const accept = (client: Duplex, isUnixSocket: boolean): void => this.#backend.accept(client, isUnixSocket);
+    const accept: Backend['accept'] = (...client) => this.#backend.accept(...client);
     const listener = await this.#runWhenReady(() => openListener(portOrPath, { database, accept }));
     const close = (): Promise<void> => {
       this.#listeners.delete(listening);

@@ -12,6 +12,7 @@ import { MigrationError } from './errors.ts';
 import { findManagedService } from './managed-services.ts';
 import { type Migration, MigrationConnections, updateState } from './migration.ts';
 import type { Login, MigrateFlags, MigrationHost, Progress, SourceUrl } from './options.ts';
+import { copyRootPassword } from './root-password.ts';
 import { listDatabases } from './schema.ts';
 import { pauseRowExpiry, warnAboutShoalObjects } from './shoal-source.ts';
 import { dropState, loadState, type MigrationState } from './state.ts';
@@ -172,6 +173,7 @@ async function runMigrationSteps(
   addExclusions(migration, selectionFromArguments(url, flags), phase === 'copying' || flags.resync === true);
   if (flags.cutover) await cutOver(migration, flags);
   else await copyAndReplicate(migration, flags.resync === true);
+  await copyRootPassword(migration);
 }
 
 /** Without `url`, the recorded migration continues. Rejects with MigrationError. */

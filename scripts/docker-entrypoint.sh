@@ -84,7 +84,7 @@ if [ "${1:-}" = start ] && [ -z "${SHOAL_SERVER_INIT:-}" ]; then
     MYSQL_ROOT_PASSWORD=$(head -c 24 /dev/urandom | base64)
     warn "GENERATED ROOT PASSWORD: $MYSQL_ROOT_PASSWORD"
   fi
-  if [ -z "${MYSQL_ROOT_PASSWORD:-}${MYSQL_PASSWORD:-}${MYSQL_ALLOW_EMPTY_PASSWORD:-}${MYSQL_RANDOM_ROOT_PASSWORD:-}" ]; then
+  if [ -z "${MYSQL_ROOT_PASSWORD:-}${MYSQL_PASSWORD:-}${MYSQL_RANDOM_ROOT_PASSWORD:-}" ]; then
     warn 'no account can log in from outside this container; set MYSQL_ROOT_PASSWORD'
   fi
   SHOAL_SERVER_INIT=$(mktemp)

@@ -38,15 +38,30 @@ export {
   IDEMPOTENCY_HEADER,
   RequestError,
 } from './protocol/http/exchange.ts';
-export { HttpEndpoint, type HttpForwarder } from './protocol/http/http-endpoint.ts';
+export { HttpEndpoint, type HttpForwarder, type StatementRequest } from './protocol/http/http-endpoint.ts';
+export {
+  isForwardedFromPlainHttp,
+  isFromOwner,
+  isProxied,
+  isReadableOnNetwork,
+  peerAddressOf,
+} from './protocol/http/request-route.ts';
 export { httpTimeZoneOf } from './protocol/http/session-pool.ts';
+export type { ClientProcess } from './protocol/mysql/auth/admission.ts';
 export { generateRsaPrivateKey } from './protocol/mysql/auth/authenticator.ts';
 export {
   areCredentialsStillValid,
+  belongToOtherUser,
   checkPlainPassword,
   type VerifiedCredentials,
 } from './protocol/mysql/auth/plain-password.ts';
-export { directClientHost, proxiedClientHost, TrustedProxies } from './protocol/mysql/client-origin.ts';
+export {
+  directClientHost,
+  type HttpProxies,
+  proxiedClientHost,
+  TrustedProxies,
+} from './protocol/mysql/client-origin.ts';
+export { isLoopbackAddress } from './protocol/mysql/ip-address.ts';
 export { boundBytes, boundText } from './protocol/mysql/messages/bound-parameters.ts';
 export { MySqlServer } from './protocol/mysql/mysql-server.ts';
 export { QueryStatistics } from './protocol/mysql/query-statistics.ts';

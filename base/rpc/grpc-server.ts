@@ -4,6 +4,7 @@
  */
 
 import type { Http2SecureServer, Http2Server, Settings } from 'node:http2';
+import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import {
   type ServiceDefinition as GrpcServiceDefinition,
@@ -168,6 +169,11 @@ export class GrpcServer {
       );
     });
     return { host: address.host, port };
+  }
+
+  /** Registers a listener for each TCP connection. Call it before `listen`. */
+  onConnection(listener: (socket: Socket) => void): void {
+    onHttp2Server(this.#server, (server) => server.prependListener('connection', listener));
   }
 
   /** Registers a listener for `close`, so that a service can release its own resources. */

@@ -91,7 +91,7 @@ async function serve(server: PlannedServer, options: RunOptions, stopped: Promis
     else await openRoleStatusPorts(plans, listeners.find(({ role }) => role === 'status')!.address.port, ports);
     await writeTopology(realEnv.disk, layout.directory, topology);
     if (options.json === true) printReady(readyLines(plans, listeners));
-    else process.stdout.write(greetingOf(plans, listeners));
+    else process.stdout.write(await greetingOf(plans, listeners));
     await unlessEnded(new Promise<never>(() => undefined), group, stopped);
     if (process.exitCode !== 1) gracefulWaitMs = config.server['graceful-wait-s'] * SECOND_MS;
   } finally {

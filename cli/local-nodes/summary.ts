@@ -1,11 +1,12 @@
 /** What a server of local nodes prints when it is ready. */
 
-import { defined } from '../../base/index.ts';
+import { defined, realEnv } from '../../base/index.ts';
 import type { ListeningRole } from '../assembly/process.ts';
 import { parseAddress } from '../cluster-options.ts';
 import { serverGreeting } from '../greeting.ts';
 import { nodeAddress } from '../node/settings.ts';
 import { HOST, nameOf, type PlaygroundRole } from '../playground/layout.ts';
+import { rootPasswordHint } from '../root-password.ts';
 import type { LocalNodePlan } from './plan.ts';
 
 /**
@@ -27,16 +28,19 @@ export function readyLines(plans: readonly LocalNodePlan[], listeners: readonly 
   return [...lines('pd', [first]), ...lines('store', plans), ...lines('binlog', binlogs), ...lines('sql', gateways)];
 }
 
-export function greetingOf(plans: readonly LocalNodePlan[], listeners: readonly ListeningRole[]): string {
+export async function greetingOf(
+  plans: readonly LocalNodePlan[],
+  listeners: readonly ListeningRole[],
+): Promise<string> {
   const addressOf = (wanted: string): ListeningRole['address'] =>
     defined(
       listeners.find(({ role }) => role === wanted),
       `a node has a ${wanted} port`,
     ).address;
-  const { config } = defined(plans[0], 'a server has a node');
+  const { config, keyDirectory } = defined(plans[0], 'a server has a node');
   const ports = [...new Set(plans.map((plan) => plan.config.server['sql-port']))].join(' and ');
   const http = listeners.find(({ role }) => role === 'http')?.address;
-  return `${serverGreeting(addressOf('sql'), addressOf('status'), http)}
+  return `${serverGreeting(addressOf('sql'), addressOf('status'), http)}${await rootPasswordHint(realEnv, keyDirectory)}
 It runs ${plans.length} local ${plans.length === 1 ? 'node' : 'nodes'} behind port ${ports}. Administer them with shoal ctl --pd ${nodeAddress(config)}
 `;
 }

@@ -6,7 +6,6 @@ import { MigrationError, migrate } from '../../migrate/index.ts';
 import type { MigrateFlags, MigrationHost, SourceUrl } from '../../migrate/options.ts';
 import { Progress } from '../progress.ts';
 import { logIn } from '../shell/log-in.ts';
-import type { LoginFlags } from '../shell/login-flags.ts';
 import { parseLoginUrl } from '../shell/login-url.ts';
 
 export type MigrateCommandFlags = MigrateFlags & { readonly sourcePasswordFile?: string };
@@ -20,11 +19,11 @@ export function parseSourceUrl(text: string): SourceUrl {
   }
 }
 
-/** The result always has a password, so that the target's password in MYSQL_PWD is never sent to the source. */
-function withPassword(login: LoginFlags, file: string | undefined): LoginFlags {
-  if (file === undefined) return { ...login, password: login.password ?? process.env['MYSQL_SOURCE_PWD'] ?? '' };
+/** The result is never undefined, so that the target's password in MYSQL_PWD is never sent to the source. */
+function sourcePassword(given: string | undefined, file: string | undefined): string {
+  if (file === undefined) return given ?? process.env['MYSQL_SOURCE_PWD'] ?? '';
   try {
-    return { ...login, password: readFileSync(file, 'utf8').replace(/\r?\n$/, '') };
+    return readFileSync(file, 'utf8').replace(/\r?\n$/, '');
   } catch (error) {
     throw new MigrationError(`cannot read the source's password: ${(error as Error).message}`);
   }
@@ -32,14 +31,18 @@ function withPassword(login: LoginFlags, file: string | undefined): LoginFlags {
 
 /** Returns the exit code. */
 export async function runMigrate(source: string | undefined, flags: MigrateCommandFlags): Promise<number> {
-  const host: MigrationHost = {
-    env: realEnv,
-    progress: new Progress(),
-    connect: (login) => logIn(login, undefined),
-    withPassword: (login) => withPassword(login, flags.sourcePasswordFile),
-  };
+  const { sourcePasswordFile } = flags;
   try {
-    await migrate(host, source === undefined ? undefined : parseSourceUrl(source), flags);
+    const url = source === undefined ? undefined : parseSourceUrl(source);
+    // An earlier run may have given the target's root the password of the source's root.
+    const likelyRootPassword = sourcePassword(url?.login.password, sourcePasswordFile);
+    const host: MigrationHost = {
+      env: realEnv,
+      progress: new Progress(),
+      connect: (login) => logIn(login, undefined, { likelyRootPassword }),
+      withPassword: (login) => ({ ...login, password: sourcePassword(login.password, sourcePasswordFile) }),
+    };
+    await migrate(host, url, flags);
     return 0;
   } catch (error) {
     if (!(error instanceof MigrationError)) throw error;

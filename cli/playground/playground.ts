@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { ConfigError, realEnv, withResolvers } from '../../base/index.ts';
 import type { Config } from '../config.ts';
 import { withSharedBudget } from '../memory-settings.ts';
+import { readRootPassword, rootPasswordPath } from '../root-password.ts';
 import { printReady, untilStopped } from '../run-process.ts';
 import { Supervisor } from '../supervisor/supervisor.ts';
 import { certificatesIn, playgroundTlsFlags, prepareCertificates } from './certificates.ts';
@@ -162,7 +163,10 @@ function printMessage(text: string): void {
   process.stderr.write(`[playground] ${text}\n`);
 }
 
-function printStartupSummary(parts: readonly StartedProcess[], { dataDir, json, tls, tikv }: PlaygroundFlags): void {
+async function printStartupSummary(
+  parts: readonly StartedProcess[],
+  { dataDir, json, tls, tikv }: PlaygroundFlags,
+): Promise<void> {
   if (json === true) {
     const lines = parts.map(({ plan: { role, name, port, statusPort, directory }, pid }) => ({
       role,
@@ -181,6 +185,11 @@ function printStartupSummary(parts: readonly StartedProcess[], { dataDir, json, 
     const address = role === 'sql' || role === 'node' ? `mysql://root@${HOST}:${port}` : `${HOST}:${port}`;
     return `  ${name.padEnd(12)}${address.padEnd(30)}${scheme}://${HOST}:${statusPort}  process ${pid}\n`;
   });
+  for (const { plan } of parts) {
+    if ((await readRootPassword(realEnv, plan.directory)) === undefined) continue;
+    const flags = `--port ${plan.port} --data-dir ${plan.directory}`;
+    rows.push(`On ${plan.name}, root's password is in ${rootPasswordPath(plan.directory)}: shoal shell ${flags}\n`);
+  }
   if (tikv !== undefined) rows.push('TiKV and PD write their logs to their own directories.\n');
   if (tls === true)
     rows.push(`Mutual TLS is on. \`shoal ctl\` needs: ${playgroundTlsFlags(dataDir, 'client').join(' ')}\n`);
@@ -245,7 +254,7 @@ export async function runPlayground(flags: PlaygroundFlags, config: Config): Pro
   ]);
   if (outcome === true) {
     isReady = true;
-    printStartupSummary(started, flags);
+    await printStartupSummary(started, flags);
     await Promise.race([stopped, exited.promise]);
   }
   await supervisor.stop();

@@ -6,6 +6,7 @@ import type { MySqlServer } from '../../sql/index.ts';
 import type { Assembly, Role } from '../assembly/assembly.ts';
 import type { OpenedRole } from '../assembly/process.ts';
 import { nextMessage, type SupervisorMessage, sendToSupervisor } from '../local-nodes/messages.ts';
+import { loadRootPassword } from '../root-password.ts';
 import { loadPasswordKey, loadServerCertificate } from '../tls-files.ts';
 
 function receiveConnections(server: MySqlServer): void {
@@ -18,13 +19,17 @@ function receiveConnections(server: MySqlServer): void {
 }
 
 /** The first node generates the keys, because nodes that share them would otherwise each generate their own on first use. */
-async function prepareKeys({ process: { env }, description: { directories, peers, roles } }: Assembly): Promise<void> {
+async function prepareKeys({
+  process: { env, config },
+  description: { directories, peers, roles },
+}: Assembly): Promise<void> {
   if (!roles.includes('gateway')) return;
   await env.disk.makeDirectory(directories.keys);
   if (peers.kind !== 'nodes' || peers.machine?.isFirst !== true) return;
   const certificate = await loadServerCertificate(env.disk, env.clock, directories.keys);
   await certificate();
   await loadPasswordKey(env.disk, directories.keys);
+  await loadRootPassword(env, config, directories.keys);
 }
 
 async function openLink(assembly: Assembly): Promise<OpenedRole> {

@@ -3,18 +3,61 @@
 import { readFileSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { type Connection, type ConnectionOptions, createConnection, type SslOptions } from 'mysql2/promise';
+import { realEnv, reportIfBug } from '../../base/index.ts';
+import { isLoopback } from '../certificates/exposure.ts';
+import { readRootPassword } from '../root-password.ts';
 import type { LoginFlags, SslMode } from './login-flags.ts';
 
 const BINARY_COLLATION = 63;
+const ER_ACCESS_DENIED_ERROR = 1045;
+const OWNER_HINT =
+  "Give root's password with -p. While it has none, run this as the operating system user who started the server, " +
+  'and on macOS or Windows name the directory of the server with --data-dir.';
+
+export interface LoginOptions {
+  /** An UPDATE reports the rows that it changed instead of those that it found. */
+  readonly countsChangedRows?: boolean;
+  /** A password to try if root is refused without one. */
+  readonly likelyRootPassword?: string | undefined;
+}
 
 /**
  * The connection takes statements as binary strings, with one character for each byte, and returns values as Buffers. Rejects with an
- * error whose message is meant for the user. With `countsChangedRows`, an UPDATE reports the rows that it changed instead of those that it found.
+ * error whose message is meant for the user.
  */
 export async function logIn(
   flags: LoginFlags,
   database: string | undefined,
-  { countsChangedRows = false } = {},
+  options: LoginOptions = {},
+): Promise<Connection> {
+  const attempt = (login: LoginFlags): Promise<Connection> => logInOnce(login, database, options);
+  const isLocal = flags.socket !== undefined || isLoopback(flags.host);
+  const hasPassword = (flags.password ?? process.env['MYSQL_PWD']) !== undefined;
+  if (flags.user !== 'root' || hasPassword || !isLocal) return attempt(flags);
+  // The generated password is sent only to a server that needs one.
+  return attempt(flags).catch(async (error: Error) => {
+    if (!isAccessDenied(error)) throw error;
+    const { dataDir } = flags;
+    const generated = dataDir && (await readRootPassword(realEnv, dataDir).catch(reportIfBug));
+    for (const password of [generated, options.likelyRootPassword]) {
+      if (!password) continue;
+      const connection = await attempt({ ...flags, password }).catch((again: Error) => {
+        if (!isAccessDenied(again)) throw again;
+      });
+      if (connection !== undefined) return connection;
+    }
+    throw Object.assign(error, { message: `${error.message}\n${OWNER_HINT}` });
+  });
+}
+
+function isAccessDenied(error: Error): boolean {
+  return (error as { readonly errno?: number }).errno === ER_ACCESS_DENIED_ERROR;
+}
+
+async function logInOnce(
+  flags: LoginFlags,
+  database: string | undefined,
+  { countsChangedRows = false }: LoginOptions,
 ): Promise<Connection> {
   const mode = flags.sslMode ?? (flags.sslCa === undefined ? 'PREFERRED' : 'VERIFY_CA');
   const session = { ...(database !== undefined && { database }), flags: countsChangedRows ? ['-FOUND_ROWS'] : [] };

@@ -11,6 +11,8 @@ export type SslMode = (typeof SSL_MODES)[number];
 export interface LoginFlags extends Login {
   /** The path of a Unix socket, which replaces the host and the port. */
   readonly socket?: string;
+  /** The server's data directory, which may have a generated password for root. */
+  readonly dataDir?: string;
 }
 
 function sslModeOf(text: string): SslMode {
@@ -60,6 +62,11 @@ export function withLoginFlags(command: Command): Command {
     .option('-u, --user <name>', 'the account to log in as', 'root')
     .option('-p, --password <password>', 'the password, as -pPASSWORD; -p alone asks for it. MYSQL_PWD also works')
     .addOption(new Option('--ask-password').hideHelp())
+    .addOption(
+      new Option('--data-dir <dir>', "the data directory of a local server that has generated root's password")
+        .env('SHOAL_SERVER_DATA_DIR')
+        .default('shoal-data'),
+    )
     .option('--ssl-mode <mode>', `${SSL_MODES.join(', ')} (default: PREFERRED, or VERIFY_CA with --ssl-ca)`, sslModeOf)
     .option('--ssl-ca <file>', "the CA certificate that signed the server's certificate (PEM)")
     .option('--ssl-cert <file>', "the client's certificate (PEM)")

@@ -2,8 +2,8 @@
  * Passes an HTTP request to the gateway that has its session, and relays the response.
  *
  * Gateways learn each other's HTTP address, certificate and secret once, through the store. The other gateway checks the
- * client's password again, and the secret makes it believe the client's address. A request that arrived over TLS is
- * forwarded over TLS.
+ * client's password again, and the secret makes it believe what this one knows about the client. A request is
+ * forwarded over TLS, unless it arrived without TLS and the other gateway has a loopback address.
  */
 
 import { timingSafeEqual, X509Certificate } from 'node:crypto';
@@ -18,14 +18,21 @@ import {
   type HttpPeer,
   type HttpPeers,
   IDEMPOTENCY_HEADER,
+  isLoopbackAddress,
   RequestError,
+  type StatementRequest,
+  type VerifiedCredentials,
 } from '../../sql/index.ts';
 import type { ServerCertificate } from '../certificates/server-certificate.ts';
 import { addressText } from '../cluster-options.ts';
-import type { SocketExchange } from './socket-exchange.ts';
+import type { RequestSender, SocketExchange } from './socket-exchange.ts';
 
-/** Its value is the receiving gateway's secret, a space, and the client's address. */
+/** Its value is the receiving gateway's secret, the client's address, and any of the following words, with spaces between them. */
 export const FORWARDED_HEADER = 'shoal-forwarded';
+/** The client did not use TLS, whatever the gateways use between them. */
+const PLAIN = 'plain';
+/** The client has shown that it is the operating system user who runs the first gateway. */
+const OWNER = 'owner';
 const SECRET_BYTES = 32;
 const MAX_PEERS = 256;
 const MAX_IDLE_SOCKETS = 16;
@@ -38,6 +45,12 @@ export interface ForwarderOptions {
   readonly certificate: ServerCertificate;
   readonly random: Random;
   readonly log: Logger;
+}
+
+/** Another gateway does not know the generated password of this one, and does not need it from the owner. */
+function withoutPassword(authorization = ''): string {
+  const credentials = Buffer.from(authorization.replace(/^\S+ /, ''), 'base64').toString('latin1');
+  return `Basic ${Buffer.from(credentials.replace(/:.*/s, ':'), 'latin1').toString('base64')}`;
 }
 
 /** The connections to one gateway. */
@@ -105,25 +118,43 @@ export class GatewayForwarder implements HttpForwarder {
     };
   }
 
-  /** Returns the client's address from the header of a forwarded request, or undefined if its secret is wrong. */
-  clientOf(header: string): string | undefined {
-    const [secret = '', host] = header.split(' ');
+  /** Returns undefined unless the request was forwarded, with the right secret. */
+  senderOf({ headers, socket }: IncomingMessage): RequestSender | undefined {
+    const header = headers[FORWARDED_HEADER];
+    if (header === undefined) return undefined;
+    const [secret = '', host = '', ...words] = String(header).split(' ');
     const [given, wanted] = [Buffer.from(secret), Buffer.from(this.#secret)];
-    return given.length === wanted.length && timingSafeEqual(given, wanted) ? host : undefined;
+    if (given.length !== wanted.length || !timingSafeEqual(given, wanted)) return undefined;
+    const tls = socket instanceof TLSSocket && !words.includes(PLAIN);
+    return { host, tls, isReadableOnNetwork: false, isOwner: () => words.includes(OWNER) };
   }
 
-  async forward(gatewayId: string, exchange: SocketExchange, body: Uint8Array, headers: HttpHeaders): Promise<boolean> {
+  async forward(
+    gatewayId: string,
+    request: StatementRequest & { readonly exchange: SocketExchange },
+    { account }: VerifiedCredentials,
+  ): Promise<boolean> {
+    const { exchange, body, headers } = request;
     // A request is forwarded only once.
     if (exchange.header(FORWARDED_HEADER) !== undefined) return false;
     const agent = await this.#agentOf(gatewayId, exchange.client.tls);
     if (agent === undefined) return false;
-    const response = await this.#send(agent, exchange, body).catch(async (error: Error) => {
-      const gateway = addressText(agent.peer.address);
-      if (!exchange.isAborted)
-        this.#options.log.warn({ gateway, err: error }, 'failed to forward an HTTP request; the client gets an error');
-      const effect = 'A COMMIT may or may not have taken effect, and an open transaction will be rolled back';
-      throw new RequestError(502, 'UNAVAILABLE', `The session's gateway did not respond (${error.message}). ${effect}`);
-    });
+    const response = await this.#send(agent, exchange, body, { isOwner: account.isReservedForOwner === true }).catch(
+      async (error: Error) => {
+        const gateway = addressText(agent.peer.address);
+        if (!exchange.isAborted)
+          this.#options.log.warn(
+            { gateway, err: error },
+            'failed to forward an HTTP request; the client gets an error',
+          );
+        const effect = 'A COMMIT may or may not have taken effect, and an open transaction will be rolled back';
+        throw new RequestError(
+          502,
+          'UNAVAILABLE',
+          `The session's gateway did not respond (${error.message}). ${effect}`,
+        );
+      },
+    );
     await this.#relay(response, exchange, headers);
     return true;
   }
@@ -141,8 +172,8 @@ export class GatewayForwarder implements HttpForwarder {
     }
   }
 
-  async #agentOf(gatewayId: string, tls: boolean): Promise<PeerAgent | undefined> {
-    const key = `${tls} ${gatewayId}`;
+  async #agentOf(gatewayId: string, hasClientTls: boolean): Promise<PeerAgent | undefined> {
+    const key = `${hasClientTls} ${gatewayId}`;
     const ask = (): Promise<HttpPeer | undefined> => this.#options.gateways.httpPeerOf(gatewayId);
     const notFound = (error: Error): never => {
       reportIfBug(error);
@@ -151,18 +182,26 @@ export class GatewayForwarder implements HttpForwarder {
     };
     const peer = this.#agents.get(key)?.peer ?? (await ask().catch(notFound));
     if (peer === undefined) return undefined;
+    const tls = hasClientTls || !isLoopbackAddress(peer.address.host);
     const agent = this.#agents.get(key) ?? new PeerAgent(peer, tls, ask);
     if (this.#agents.get(key) === undefined) this.#agents.set(key, agent);
     return agent;
   }
 
-  #send(agent: PeerAgent, exchange: SocketExchange, body: Uint8Array): Promise<IncomingMessage> {
+  #send(
+    agent: PeerAgent,
+    exchange: SocketExchange,
+    body: Uint8Array,
+    { isOwner }: { readonly isOwner: boolean },
+  ): Promise<IncomingMessage> {
     const { address, secret } = agent.peer;
     const key = exchange.header(IDEMPOTENCY_HEADER);
+    const authorization = exchange.header('authorization');
+    const words = [...(exchange.client.tls ? [] : [PLAIN]), ...(isOwner ? [OWNER] : [])];
     const headers = {
-      authorization: exchange.header('authorization'),
+      authorization: isOwner ? withoutPassword(authorization) : authorization,
       ...(key !== undefined && { [IDEMPOTENCY_HEADER]: key }),
-      [FORWARDED_HEADER]: `${secret} ${exchange.client.host}`,
+      [FORWARDED_HEADER]: [secret, exchange.client.host, ...words].join(' '),
     };
     return new Promise((resolve, reject) => {
       const request = sendRequest({ ...address, agent, method: 'POST', path: exchange.path, headers }, resolve);

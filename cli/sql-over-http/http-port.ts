@@ -3,28 +3,31 @@
 import { once } from 'node:events';
 import { createServer, type IncomingMessage } from 'node:http';
 import { type AddressInfo, isIP } from 'node:net';
+import { TLSSocket } from 'node:tls';
 import { type Address, ConfigError, type Logger, type ResourceStack, SECOND_MS } from '../../base/index.ts';
 import {
   directClientHost,
   HttpEndpoint,
+  type HttpProxies,
   httpTimeZoneOf,
+  isFromOwner,
+  isProxied,
+  isReadableOnNetwork,
   type MySqlServer,
+  peerAddressOf,
   proxiedClientHost,
   type SqlLayer,
-  TrustedProxies,
 } from '../../sql/index.ts';
 import { acceptHttps } from '../accept-https.ts';
 import type { ProcessContext } from '../assembly/process.ts';
 import type { ServerCertificate } from '../certificates/server-certificate.ts';
 import { isWildcard } from '../node/settings.ts';
 import { FORWARDED_HEADER, GatewayForwarder } from './gateway-forwarder.ts';
-import { SocketExchange } from './socket-exchange.ts';
+import { type RequestSender, SocketExchange } from './socket-exchange.ts';
 
 /** Longer than the idle timeout of common load balancers, so that they close a connection first. */
 const KEEP_ALIVE_MS = 75_000;
 const MAX_LOGGED_ORIGINS = 32;
-/** A proxy reveals itself by one of these headers. */
-const PROXY_HEADERS = ['x-forwarded-for', 'x-real-ip', 'forwarded', FORWARDED_HEADER];
 
 export interface HttpPortOptions {
   readonly sql: SqlLayer;
@@ -33,6 +36,7 @@ export interface HttpPortOptions {
   /** The host under which other gateways reach this one. */
   readonly advertisedHost: string | undefined;
   readonly maxSockets: number;
+  readonly proxies: HttpProxies;
 }
 
 export interface HttpPort {
@@ -41,14 +45,24 @@ export interface HttpPort {
 }
 
 /** A client behind a proxy never counts as local, because local clients may log in without a password. */
-function clientHostOf({ socket, headers }: IncomingMessage, proxies: Pick<TrustedProxies, 'includes'>): string {
-  const peer = (socket.remoteAddress ?? '').replace(/^::ffff:(?=\d+\.)/, '');
-  if (PROXY_HEADERS.every((name) => headers[name] === undefined)) return directClientHost(peer);
+function clientHostOf(request: IncomingMessage, proxies: HttpProxies): string {
+  const { headers } = request;
+  const peer = peerAddressOf(request);
+  if (!isProxied(request) && headers[FORWARDED_HEADER] === undefined) return directClientHost(peer);
   // Each proxy appends the address of its own client. Those before the first untrusted one may be forged.
   const chain = [...String(headers['x-forwarded-for'] ?? '').split(','), peer].map((address) => address.trim());
   let at = chain.length - 1;
   while (isIP(chain[at - 1] ?? '') !== 0 && proxies.includes(chain[at] as string)) at--;
   return proxiedClientHost(chain[at] as string);
+}
+
+function senderOf(request: IncomingMessage, proxies: HttpProxies): RequestSender {
+  return {
+    host: clientHostOf(request, proxies),
+    tls: request.socket instanceof TLSSocket,
+    isReadableOnNetwork: isReadableOnNetwork(request, proxies),
+    isOwner: () => isFromOwner(request),
+  };
 }
 
 /** Returns a function that logs each of the first few refused origins once. */
@@ -67,7 +81,7 @@ function originLogger(log: Logger): (origin: string) => void {
 /** Returns undefined if the port is switched off. The caller closes `opened`. */
 export async function openHttpPort(
   { env, config, log }: ProcessContext,
-  { sql, server, certificate, advertisedHost, maxSockets }: HttpPortOptions,
+  { sql, server, certificate, advertisedHost, maxSockets, proxies }: HttpPortOptions,
   opened: ResourceStack,
 ): Promise<HttpPort | undefined> {
   const { http: settings } = config;
@@ -94,12 +108,10 @@ export async function openHttpPort(
       onInternalError: (err) => log.error({ err }, 'an HTTP request failed unexpectedly; the client gets error 1105'),
     }),
   );
-  const proxies = new TrustedProxies({ networks: settings['trusted-proxies'] });
   const writeTimeoutMs = (): number => globals.number('net_write_timeout') * SECOND_MS;
   const listener = createServer({ keepAliveTimeout: KEEP_ALIVE_MS }, (request, response) => {
-    const forwarded = request.headers[FORWARDED_HEADER];
-    const host = (forwarded && forwarder?.clientOf(String(forwarded))) || clientHostOf(request, proxies);
-    void endpoint.handle(new SocketExchange(request, response, host, writeTimeoutMs));
+    const sender = forwarder?.senderOf(request) ?? senderOf(request, proxies);
+    void endpoint.handle(new SocketExchange(request, response, sender, writeTimeoutMs));
   });
   listener.maxConnections = maxSockets;
   const close = acceptHttps(listener, () => server.secureContext());

@@ -6,13 +6,17 @@ import { TLSSocket } from 'node:tls';
 import type { ValueOrPromise } from '../../base/index.ts';
 import type { HttpClient, HttpExchange, HttpHeaders } from '../../sql/index.ts';
 
-function clientOf(socket: Socket, host: string): HttpClient {
-  const tls = socket instanceof TLSSocket;
+/** Who has sent a request, and how. For a forwarded request, it describes the way to the first gateway. */
+export type RequestSender = Omit<HttpClient, 'tlsDetails'>;
+
+function clientOf(socket: Socket, sender: RequestSender): HttpClient {
+  const isEncrypted = sender.tls && socket instanceof TLSSocket;
   return {
-    host,
-    tls,
+    ...sender,
     tlsDetails: () =>
-      tls && !socket.destroyed ? { version: socket.getProtocol() ?? '', cipher: socket.getCipher().name } : undefined,
+      isEncrypted && !socket.destroyed
+        ? { version: socket.getProtocol() ?? '', cipher: socket.getCipher().name }
+        : undefined,
   };
 }
 
@@ -27,10 +31,10 @@ export class SocketExchange implements HttpExchange {
   readonly #writeTimeoutMs: () => number;
 
   /** A client that reads nothing of a response for `writeTimeoutMs` is disconnected. */
-  constructor(request: IncomingMessage, response: ServerResponse, host: string, writeTimeoutMs: () => number) {
+  constructor(request: IncomingMessage, response: ServerResponse, sender: RequestSender, writeTimeoutMs: () => number) {
     this.method = request.method ?? '';
     this.path = request.url ?? '';
-    this.client = clientOf(request.socket, host);
+    this.client = clientOf(request.socket, sender);
     this.#request = request;
     this.#response = response;
     this.#writeTimeoutMs = writeTimeoutMs;

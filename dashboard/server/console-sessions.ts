@@ -8,6 +8,8 @@ import { type Env, PeriodicTask, randomHex, reportIfBug, withResource } from '..
 import { SqlError, sqlErrors } from '../../engine/index.ts';
 import {
   areCredentialsStillValid,
+  belongToOtherUser,
+  type ClientProcess,
   type ClientSession,
   type MySqlServer,
   type SqlLayer,
@@ -132,11 +134,12 @@ export class ConsoleSessions {
     });
   }
 
-  /** Returns undefined if the login has ended, belongs to another address or protocol, or its password is no longer valid. */
-  async find(id: string, host: string, tls: boolean): Promise<ConsoleSession | undefined> {
+  /** Returns undefined if the login has ended, belongs to another address, protocol or user, or its password is no longer valid. */
+  async find(id: string, host: string, tls: boolean, client: ClientProcess): Promise<ConsoleSession | undefined> {
     const session = this.#sessionsByLogin.get(id);
     if (session?.admission.host !== host || (session.admission.tls ?? false) !== tls) return undefined;
-    if (!(await areCredentialsStillValid(this.#options.sql.sessions, session.admission))) await this.logOut(id);
+    if (belongToOtherUser(session.admission, client)) return undefined;
+    if (!(await areCredentialsStillValid(this.#options.sql.sessions, session.admission, client))) await this.logOut(id);
     session.touch();
     return this.#sessionsByLogin.get(id);
   }

@@ -14,7 +14,7 @@ import type { ContentfulStatusCode } from 'hono/utils/http-status';
 import { z } from 'zod';
 import { type Address, DiskError, MINUTE_MS, messageOf, reportIfBug } from '../../base/index.ts';
 import { SqlError } from '../../engine/index.ts';
-import type { SqlLayer } from '../../sql/index.ts';
+import type { HttpProxies, SqlLayer } from '../../sql/index.ts';
 import { type Actions, type ApiResponses, LOGIN_REQUIRED, SESSION_HEADER, TOKEN_HEADER } from '../reports/api.ts';
 import { HISTORY_RETENTION_MS } from '../reports/samples.ts';
 import { kill, planOf, schemaObjects } from './account-queries.ts';
@@ -23,11 +23,13 @@ import { type ConsoleOptions, type ConsoleSession, ConsoleSessions, errorText } 
 import { TtlCachedResult } from './shared-result.ts';
 import { jobs, largestTables, loadActivityView, replication, slowQueries, statements } from './sql-views.ts';
 import { VisibleData } from './visible-data.ts';
-import { addressOf, type Client, isEncrypted, type Visitor, VisitorAuthenticator } from './visitors.ts';
+import { addressOf, type Client, isEncrypted, processOf, type Visitor, VisitorAuthenticator } from './visitors.ts';
 
 export interface DashboardOptions extends ConsoleOptions {
   /** The address of the MySQL port. */
   readonly address: Address;
+  /** The proxies that may end TLS. */
+  readonly proxies: HttpProxies;
 }
 
 /** The files that the build makes from `dashboard/browser/`, with their content types. */
@@ -95,7 +97,7 @@ export class Dashboard {
   private constructor(options: DashboardOptions, files: ReadonlyMap<string, string>) {
     this.#options = options;
     this.#staticFiles = files;
-    this.#authenticator = new VisitorAuthenticator(options.sql.sessions, options.env);
+    this.#authenticator = new VisitorAuthenticator(options.sql.sessions, options.proxies, options.env);
     this.#consoles = new ConsoleSessions(options);
     this.#activity = this.#cachedView(loadActivityView);
   }
@@ -234,6 +236,7 @@ export class Dashboard {
       context.req.header(SESSION_HEADER) ?? '',
       addressOf(context),
       isEncrypted(context),
+      processOf(context),
     );
     if (session === undefined) throw loginRequired();
     return session;

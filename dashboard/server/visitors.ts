@@ -2,21 +2,29 @@
  * Decides who may see the dashboard, and which requests come from its own page.
  *
  * A visitor uses HTTP basic authentication with an account that has the PROCESS privilege. While root has no password, a
- * browser on the server's machine needs no login, because a local MySQL client could log in as root too.
+ * browser of the operating system user who runs the server needs no login, because that user's MySQL client needs none.
+ * Nobody is asked for a password that would cross a network in clear.
  *
  * During an outage the accounts cannot be read. A visitor who only looks is then checked against those last loaded.
  */
 
 import { createHash, timingSafeEqual } from 'node:crypto';
+import type { IncomingMessage } from 'node:http';
 import type { HttpBindings } from '@hono/node-server';
-import { getConnInfo } from '@hono/node-server/conninfo';
 import type { Context } from 'hono';
 import { HTTPException } from 'hono/http-exception';
-import { type Env, LruCache, randomHex } from '../../base/index.ts';
+import { type Env, LruCache, randomHex, runtime } from '../../base/index.ts';
 import { SqlError } from '../../engine/index.ts';
 import {
   areCredentialsStillValid,
+  type ClientProcess,
   checkPlainPassword,
+  type HttpProxies,
+  isForwardedFromPlainHttp,
+  isFromOwner,
+  isProxied,
+  isReadableOnNetwork,
+  peerAddressOf,
   type SqlSessionFactory,
   type VerifiedCredentials,
 } from '../../sql/index.ts';
@@ -43,19 +51,26 @@ interface Credentials {
   readonly password: string;
 }
 
+function requestOf(context: Context): IncomingMessage {
+  return (context.env as HttpBindings).incoming;
+}
+
 export function addressOf(context: Context): string {
-  return (getConnInfo(context).remote.address ?? '').replace(/^::ffff:/, '');
+  return peerAddressOf(requestOf(context));
+}
+
+export function processOf(context: Context): ClientProcess {
+  return { isOwner: () => isFromOwner(requestOf(context)) };
 }
 
 /** The URL and the headers come from the client, so only the socket can tell. */
 export function isEncrypted(context: Context): boolean {
-  return 'encrypted' in (context.env as HttpBindings).incoming.socket;
+  return 'encrypted' in requestOf(context).socket;
 }
 
 /** Returns whether the request has a loopback Host header and did not pass through a proxy. */
-function isUnproxiedLoopback({ req }: Context): boolean {
-  const isForwarded = ['x-forwarded-for', 'x-real-ip', 'forwarded'].some((name) => req.header(name) !== undefined);
-  return !isForwarded && LOOPBACK_HOSTS.test(req.header('host') ?? '');
+function isUnproxiedLoopback(context: Context): boolean {
+  return !isProxied(requestOf(context)) && LOOPBACK_HOSTS.test(context.req.header('host') ?? '');
 }
 
 /** Browsers send Sec-Fetch-Site only to secure origins, and Origin with every POST. Other clients send neither. */
@@ -76,18 +91,21 @@ export class VisitorAuthenticator {
   /** The CSRF token. Only a visitor can read it. */
   readonly token: string;
   readonly #sessions: SqlSessionFactory;
+  readonly #proxies: HttpProxies;
   readonly #accountRefresh: LastKnownValue<void>;
   /** The page sends its password with every request, and verifying one is deliberately slow. The key is a hash. */
   readonly #verifiedLogins = new LruCache<string, VerifiedCredentials>(MAX_CACHED_PASSWORDS);
 
-  constructor(sessions: SqlSessionFactory, { timers, random }: Pick<Env, 'timers' | 'random'>) {
+  constructor(sessions: SqlSessionFactory, proxies: HttpProxies, { timers, random }: Pick<Env, 'timers' | 'random'>) {
     this.token = randomHex(random, 16);
     this.#sessions = sessions;
+    this.#proxies = proxies;
     this.#accountRefresh = new LastKnownValue<void>(timers, ACCOUNT_REFRESH_TIMEOUT_MS, undefined);
   }
 
-  /** Throws HTTPException 401 or 403, and 503 for a POST while the accounts cannot be read. */
+  /** Throws HTTPException 307, 401 or 403, and 503 for a POST while the accounts cannot be read. */
   async authenticate(context: Context): Promise<Visitor> {
+    if (isReadableOnNetwork(requestOf(context), this.#proxies)) throw this.#httpsRequired(context);
     const tls = isEncrypted(context);
     if (this.#sessions.requiresSecureTransport && !tls) {
       const message =
@@ -96,7 +114,7 @@ export class VisitorAuthenticator {
     }
     await this.#refreshAccounts(context);
     const host = addressOf(context);
-    if (isUnproxiedLoopback(context) && this.#allowsPasswordlessRoot(host))
+    if (isUnproxiedLoopback(context) && this.#allowsPasswordlessRoot(host) && processOf(context).isOwner())
       return { user: ROOT, host, tls, isLoggedIn: false };
     const given = basicCredentials(context);
     const isAdmitted = given !== undefined && (await this.#verifyPassword(context, given));
@@ -107,6 +125,19 @@ export class VisitorAuthenticator {
     throw new HTTPException(401, {
       res: new Response('An account with the PROCESS privilege is needed.', { headers }),
     });
+  }
+
+  /** Returns a redirect to HTTPS where that helps, and otherwise a refusal. */
+  #httpsRequired(context: Context): HTTPException {
+    const request = requestOf(context);
+    // A proxy that does not name its protocol may have ended TLS, and the browser would then be redirected forever.
+    const hasHttps = isProxied(request)
+      ? isForwardedFromPlainHttp(request) && this.#proxies.includes(addressOf(context))
+      : runtime === 'node' && this.#sessions.tlsVersions.length > 0;
+    if (hasHttps && ['GET', 'HEAD'].includes(context.req.method))
+      return new HTTPException(307, { res: context.redirect(context.req.url.replace(/^http:/, 'https:'), 307) });
+    const remedy = 'Use https://, or list a proxy that ends TLS in http.trusted-proxies.';
+    return new HTTPException(403, { message: `A password must not cross a network in clear. ${remedy}` });
   }
 
   async #refreshAccounts({ req }: Context): Promise<void> {
@@ -135,7 +166,7 @@ export class VisitorAuthenticator {
     const host = addressOf(context);
     const tls = isEncrypted(context);
     try {
-      return await checkPlainPassword(this.#sessions.loaded, { user, password, host, tls });
+      return await checkPlainPassword(this.#sessions.loaded, { user, password, host, tls }, processOf(context));
     } catch (error) {
       const login = { user, host, connectionId: 0, database: undefined, tls, attributes: CLIENT_ATTRIBUTES };
       if (error instanceof SqlError) this.#sessions.refused(login, error);
@@ -156,7 +187,8 @@ export class VisitorAuthenticator {
       .update(JSON.stringify([this.token, addressOf(context), isEncrypted(context), given]))
       .digest('hex');
     const known = this.#verifiedLogins.get(key);
-    if (known !== undefined && (await areCredentialsStillValid(this.#sessions.loaded, known))) return true;
+    if (known !== undefined && (await areCredentialsStillValid(this.#sessions.loaded, known, processOf(context))))
+      return true;
     this.#verifiedLogins.delete(key);
     try {
       this.#verifiedLogins.set(key, await this.logIn(context, given));

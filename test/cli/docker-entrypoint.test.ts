@@ -1,6 +1,6 @@
 /** The container's entrypoint, with a stand-in for `shoal` that prints the init script. A real database then runs the script. */
 
-import { deepEqual, equal, match, rejects } from 'node:assert/strict';
+import { deepEqual, match, rejects } from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -48,7 +48,7 @@ test(
 
 test('root may have no password, or a generated one', POSIX_ONLY, async () => {
   const empty = await start({ MYSQL_ALLOW_EMPTY_PASSWORD: 'yes', MYSQL_ROOT_HOST: '10.%' });
-  equal(empty.stderr, '');
+  match(empty.stderr, /no account can log in from outside this container/);
   await using db = await Shoal.create();
   await db.run(empty.stdout);
   const { rows } = await db.query("SELECT host FROM mysql.user WHERE user = 'root' ORDER BY 1");

@@ -14,7 +14,12 @@ import { startServer } from '../support/server-process.ts';
 import { eventually } from '../upgrade/followers.ts';
 
 const server = await startServer({
-  environment: { SHOAL_FLIGHT_MODE: 'on', SHOAL_FLIGHT_TLS: 'on', SHOAL_FLIGHT_PORT: '0' },
+  environment: {
+    SHOAL_FLIGHT_MODE: 'on',
+    SHOAL_FLIGHT_TLS: 'on',
+    SHOAL_FLIGHT_PORT: '0',
+    SHOAL_HTTP_TRUSTED_PROXIES: '127.0.0.1',
+  },
 });
 const { host } = server;
 const root = await createConnection({ uri: server.url, ssl: { rejectUnauthorized: false } });

@@ -9,6 +9,7 @@ test('a body that has arrived in several chunks is read whole', async () => {
   const request = new IncomingMessage(new Socket());
   request.headers['content-length'] = String(chunks.join('').length);
   for (const chunk of [...chunks, null]) request.push(chunk);
-  const exchange = new SocketExchange(request, new ServerResponse(request), 'localhost', () => 1000);
+  const sender = { host: 'localhost', tls: false, isReadableOnNetwork: false, isOwner: () => false };
+  const exchange = new SocketExchange(request, new ServerResponse(request), sender, () => 1000);
   assert.equal(String(await exchange.readBody(100)), chunks.join(''));
 });

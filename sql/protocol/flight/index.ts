@@ -5,7 +5,9 @@
 
 import { type Address, type Env, PeriodicTask, type ResourceStack } from '../../../base/index.ts';
 import { flight, GrpcServer, type RpcCertificate } from '../../../base/rpc/index.ts';
+import type { HttpProxies } from '../mysql/client-origin.ts';
 import type { SessionFactory } from '../mysql/session-port.ts';
+import { ClientSockets } from './client-sockets.ts';
 import { FlightService } from './flight-service.ts';
 import { IDLE_CHECK_MS } from './limits.ts';
 import { Logins } from './logins.ts';
@@ -16,6 +18,8 @@ export interface FlightOptions {
   newConnectionId(): number;
   /** If absent, connections are not encrypted. */
   readonly certificate?: RpcCertificate | undefined;
+  /** Only these and local clients may log in without TLS. */
+  readonly proxies: HttpProxies;
   /** Registers a listener for a renewed certificate. */
   readonly onRenewal?: (listener: (certificate: RpcCertificate) => void) => void;
   /** The server version reported to clients. */
@@ -24,14 +28,16 @@ export interface FlightOptions {
 
 /** Starts the server and returns its address, with the actual port. The caller closes `opened`. */
 export async function openFlightServer(env: Env, options: FlightOptions, opened: ResourceStack): Promise<Address> {
-  const { address, sessions, certificate, version, newConnectionId } = options;
+  const { address, sessions, certificate, proxies, version, newConnectionId } = options;
   const arrow = await import('apache-arrow');
   const context = { clock: env.clock, random: env.random, sessions, newConnectionId };
-  const logins = opened.add(new Logins(context, certificate !== undefined));
+  const sockets = new ClientSockets();
+  const logins = opened.add(new Logins(context, { isEncrypted: certificate !== undefined, proxies, sockets }));
   opened
     .add(new PeriodicTask({ timers: env.timers, intervalMs: IDLE_CHECK_MS, round: () => logins.closeIdle() }))
     .start();
   const server = opened.add(new GrpcServer({ security: certificate }));
+  server.onConnection((socket) => sockets.add(socket));
   server.add(flight.FlightServiceDefinition, new FlightService({ arrow, logins, version }).handlers);
   options.onRenewal?.((renewed) => server.replaceCertificate(renewed));
   return server.listen(address);

@@ -7,11 +7,16 @@ import { createHash } from 'node:crypto';
 import { LruCache, randomHex } from '../../../base/index.ts';
 import { RpcError, type UnaryCall } from '../../../base/rpc/index.ts';
 import { SqlError } from '../../../engine/index.ts';
+import type { ClientProcess } from '../mysql/auth/admission.ts';
 import {
   areCredentialsStillValid,
+  belongToOtherUser,
   checkPlainPassword,
   type VerifiedCredentials,
 } from '../mysql/auth/plain-password.ts';
+import type { HttpProxies } from '../mysql/client-origin.ts';
+import { isLoopbackAddress } from '../mysql/ip-address.ts';
+import type { ClientSockets } from './client-sockets.ts';
 import { FlightLogin, type LoginContext } from './flight-login.ts';
 import { LOGIN_IDLE_MS, MAX_LOGINS } from './limits.ts';
 
@@ -31,31 +36,54 @@ interface AuthenticatedLogin {
   readonly admission: VerifiedCredentials;
 }
 
+/** How clients reach the endpoint. */
+export interface FlightPort {
+  readonly isEncrypted: boolean;
+  readonly proxies: HttpProxies;
+  readonly sockets: ClientSockets;
+}
+
+interface Client extends ClientProcess {
+  readonly host: string;
+}
+
 export class Logins {
   readonly #context: LoginContext;
-  readonly #isEncrypted: boolean;
+  readonly #port: FlightPort;
   /** The logins that were evicted and must still be closed. */
   readonly #evictedLogins: FlightLogin[] = [];
-  /** By token. */
+  /** By the header that carries the token, or by a hash of the header that carries the password. */
   readonly #logins = new LruCache<string, AuthenticatedLogin>(MAX_LOGINS, {
     onEvict: ({ login }) => this.#evictedLogins.push(login),
   });
 
-  constructor(context: LoginContext, isEncrypted: boolean) {
+  constructor(context: LoginContext, port: FlightPort) {
     this.#context = context;
-    this.#isEncrypted = isEncrypted;
+    this.#port = port;
   }
 
   /** Authenticates the caller and returns a token for later calls. Throws RpcError. */
   async logIn(caller: UnaryCall): Promise<string> {
     const header = caller.header('authorization') ?? '';
     if (!header.startsWith(BASIC)) throw new RpcError('unauthenticated', 'a user name and password are required');
-    const token = randomHex(this.#context.random, 32);
-    await this.#addLogin(token, header, hostOf(caller.peer));
-    return `${BEARER}${token}`;
+    const token = `${BEARER}${randomHex(this.#context.random, 32)}`;
+    await this.#addLogin(token, header, this.#clientOf(caller));
+    return token;
   }
 
-  async #addLogin(token: string, header: string, host: string): Promise<AuthenticatedLogin> {
+  /** Throws RpcError if the call has crossed a network in clear. */
+  #clientOf({ peer }: UnaryCall): Client {
+    const { isEncrypted, proxies, sockets } = this.#port;
+    const host = hostOf(peer);
+    if (isEncrypted || isLoopbackAddress(host) || proxies.includes(host))
+      return { host, isOwner: sockets.ownerCheckOf(peer) };
+    const remedy = 'turn on flight.tls, or list a proxy that ends TLS in http.trusted-proxies';
+    throw new RpcError('unauthenticated', `a password must not cross a network in clear; ${remedy}`);
+  }
+
+  async #addLogin(token: string, header: string, client: Client): Promise<AuthenticatedLogin> {
+    const { host } = client;
+    const tls = this.#port.isEncrypted;
     const [, user = '', password = ''] =
       /^([^:]*):?(.*)$/s.exec(Buffer.from(header.slice(BASIC.length), 'base64').toString('utf8')) ?? [];
     const identity = {
@@ -63,13 +91,13 @@ export class Logins {
       host,
       collationId: UTF8MB4_COLLATION_ID,
       attributes: new Map([['_client_name', 'Arrow Flight SQL']]),
-      tls: this.#isEncrypted,
+      tls,
       capabilities: 0,
     };
     const { sessions } = this.#context;
     let admission: VerifiedCredentials;
     try {
-      admission = await checkPlainPassword(sessions, { user, password, host, tls: this.#isEncrypted });
+      admission = await checkPlainPassword(sessions, { user, password, host, tls }, client);
     } catch (error) {
       if (error instanceof SqlError) sessions.refused?.({ ...identity, connectionId: 0, database: undefined }, error);
       throw error;
@@ -90,18 +118,22 @@ export class Logins {
     }
     // Some clients send the password with every call. Verifying it is deliberately slow, so the login is cached under a
     // hash.
-    const host = hostOf(caller.peer);
-    const token = isToken
-      ? header.slice(BEARER.length)
-      : createHash('sha256').update(`${host} ${header}`).digest('hex');
-    const known = this.#logins.get(token);
-    if (known !== undefined && !(await areCredentialsStillValid(this.#context.sessions, known.admission)))
-      await this.#removeLogin(token);
-    const admitted = this.#logins.get(token) ?? (isToken ? undefined : await this.#addLogin(token, header, host));
+    const client = this.#clientOf(caller);
+    const token = isToken ? header : createHash('sha256').update(`${client.host} ${header}`).digest('hex');
+    const admitted =
+      (await this.#findLogin(token, client)) ?? (isToken ? undefined : await this.#addLogin(token, header, client));
     if (admitted === undefined)
       throw new RpcError('unauthenticated', 'the token is invalid or has expired; log in again');
     admitted.login.usedMs = this.#context.clock.monotonicMs();
     return admitted.login;
+  }
+
+  async #findLogin(token: string, client: Client): Promise<AuthenticatedLogin | undefined> {
+    const known = this.#logins.get(token);
+    if (known === undefined || belongToOtherUser(known.admission, client)) return undefined;
+    if (!(await areCredentialsStillValid(this.#context.sessions, known.admission, client)))
+      await this.#removeLogin(token);
+    return this.#logins.get(token) === known ? known : undefined;
   }
 
   async #removeLogin(token: string): Promise<void> {

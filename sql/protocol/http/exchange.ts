@@ -2,6 +2,7 @@
 
 import type { ValueOrPromise } from '../../../base/index.ts';
 import { SqlError, sqlErrors } from '../../../engine/index.ts';
+import type { ClientProcess } from '../mysql/auth/admission.ts';
 import type { ConnectionControl } from '../mysql/session-port.ts';
 
 /** The header with which a client can mark the copies of one request. */
@@ -9,10 +10,12 @@ export const IDEMPOTENCY_HEADER = 'idempotency-key';
 
 export type HttpHeaders = Readonly<Record<string, string>>;
 
-export interface HttpClient extends Pick<ConnectionControl, 'tlsDetails'> {
+export interface HttpClient extends Pick<ConnectionControl, 'tlsDetails'>, ClientProcess {
   /** The client's address, in the form used in account names. */
   readonly host: string;
   readonly tls: boolean;
+  /** The request may have crossed a network in clear. */
+  readonly isReadableOnNetwork: boolean;
 }
 
 export interface HttpExchange {

@@ -9,6 +9,7 @@
 import { pause, SECOND_MS } from '../../../base/index.ts';
 import { SqlError, sqlErrors } from '../../../engine/index.ts';
 import { isRollback } from '../../statement/abandoned-transaction.ts';
+import type { VerifiedCredentials } from '../mysql/auth/plain-password.ts';
 import type { QueryStatistics } from '../mysql/query-statistics.ts';
 import {
   errorJson,
@@ -42,7 +43,7 @@ const DRAIN_POLL_MS = 20;
 const UNREACHABLE_STATUSES = [409, 410, 429, 502, 503];
 
 /** A request to run a statement. */
-interface StatementRequest {
+export interface StatementRequest {
   readonly exchange: HttpExchange;
   /** The headers of the response. */
   readonly headers: HttpHeaders;
@@ -55,7 +56,7 @@ export interface HttpForwarder {
   /** The id of this gateway. */
   readonly gatewayId: string;
   /** Relays the other gateway's response, or returns false if that gateway is gone. Throws RequestError if none has begun. */
-  forward(gatewayId: string, exchange: HttpExchange, body: Uint8Array, headers: HttpHeaders): Promise<boolean>;
+  forward(gatewayId: string, request: StatementRequest, login: VerifiedCredentials): Promise<boolean>;
 }
 
 export interface HttpEndpointOptions extends SessionPoolOptions {
@@ -72,6 +73,11 @@ export interface HttpEndpointOptions extends SessionPoolOptions {
   readonly forwarder?: HttpForwarder | undefined;
   /** Called when a request fails for a reason that indicates a bug. The client gets error 1105. */
   onInternalError(error: unknown): void;
+}
+
+function httpsRequired(): RequestError {
+  const remedy = 'use https:// with the same port, or list a proxy that ends TLS in http.trusted-proxies';
+  return new RequestError(403, 'PERMISSION_DENIED', `A password must not cross a network in clear; ${remedy}`);
 }
 
 export class HttpEndpoint {
@@ -120,6 +126,7 @@ export class HttpEndpoint {
     if (path !== EXECUTE_PATH && path !== CREATE_SESSION_PATH)
       throw new RequestError(404, 'NOT_FOUND', `The path is unknown; send statements to ${EXECUTE_PATH}`);
     if (method !== 'POST') throw new RequestError(405, 'UNIMPLEMENTED', 'The method must be POST');
+    if (client.isReadableOnNetwork) throw httpsRequired();
     if (this.#requestCount > REQUESTS_PER_CONNECTION * globalVariable('max_connections'))
       throw sqlErrors.conCountError();
     const login = await this.#logins.authenticate(exchange.header('authorization'), client);
@@ -170,7 +177,7 @@ export class HttpEndpoint {
       return session.enqueue(() => this.#execute(session, request, undefined));
     }
     const pinned = this.#pool.findPinned(token.id);
-    if (pinned === undefined) return this.#forward(token, request);
+    if (pinned === undefined) return this.#forward(token, request, login);
     if (pinned.login.account !== login.account) throw foreignSession();
     return pinned.enqueue(async () => {
       if (pinned.id !== token.id) throw sessionEnded(query);
@@ -184,10 +191,10 @@ export class HttpEndpoint {
     return token && this.#pool.findPinned(token.id) && token;
   }
 
-  async #forward({ gateway }: PinnedToken, { exchange, headers, body, query }: StatementRequest): Promise<void> {
+  async #forward({ gateway }: PinnedToken, request: StatementRequest, { credentials }: Login): Promise<void> {
     const { forwarder } = this.#options;
     const isElsewhere = forwarder !== undefined && gateway !== undefined && gateway !== forwarder.gatewayId;
-    if (!isElsewhere || !(await forwarder.forward(gateway, exchange, body, headers))) throw sessionEnded(query);
+    if (!isElsewhere || !(await forwarder.forward(gateway, request, credentials))) throw sessionEnded(request.query);
   }
 
   async #execute(session: HttpSession, request: StatementRequest, sent: PinnedToken | undefined): Promise<void> {

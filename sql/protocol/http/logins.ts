@@ -8,6 +8,7 @@ import { LruCache } from '../../../base/index.ts';
 import { SqlError } from '../../../engine/index.ts';
 import {
   areCredentialsStillValid,
+  belongToOtherUser,
   checkPlainPassword,
   type VerifiedCredentials,
 } from '../mysql/auth/plain-password.ts';
@@ -56,15 +57,18 @@ export class Logins {
       );
     const key = hash('sha256', `${client.tls} ${client.host} ${encoded}`, 'hex');
     const known = this.#verified.get(key);
-    if (known !== undefined && (await areCredentialsStillValid(this.#sessions, known.credentials))) return known;
-    this.#verified.delete(key);
+    if (known !== undefined && !belongToOtherUser(known.credentials, client)) {
+      if (await areCredentialsStillValid(this.#sessions, known.credentials, client)) return known;
+      this.#verified.delete(key);
+    }
     const login = await this.#verify(decodeCredentials(encoded), client);
     this.#verified.set(key, login);
     return login;
   }
 
   /** The driver does not send the path of its URL, so the database follows the user name, after a plus sign. */
-  async #verify(text: string, { host, tls }: HttpClient): Promise<Login> {
+  async #verify(text: string, client: HttpClient): Promise<Login> {
+    const { host, tls } = client;
     const [, name = '', password = ''] = /^([^:]*):?(.*)$/s.exec(text) ?? [];
     const [, user = name, named] = /^(.*)\+(.*)$/s.exec(name) ?? [];
     const identity = {
@@ -77,7 +81,7 @@ export class Logins {
       capabilities: Capability.FOUND_ROWS,
     };
     try {
-      const credentials = await checkPlainPassword(this.#sessions, { user, password, host, tls });
+      const credentials = await checkPlainPassword(this.#sessions, { user, password, host, tls }, client);
       return { identity, credentials, account: `${credentials.account.user}@${credentials.account.hostPattern}` };
     } catch (error) {
       if (error instanceof SqlError) this.#sessions.refused?.({ ...identity, connectionId: 0 }, error);

@@ -49,6 +49,9 @@ export class TrustedProxies<Options extends Pick<ProxyProtocolOptions, 'networks
   }
 }
 
+/** The proxies of `http.trusted-proxies`. */
+export type HttpProxies = Pick<TrustedProxies, 'includes'>;
+
 export class ClientOrigin {
   readonly #peerAddress: string;
   /** Undefined unless the peer is a trusted proxy. */

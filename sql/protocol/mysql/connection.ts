@@ -196,8 +196,9 @@ export class Connection implements TransportListener, ResponseOutput, Connection
     const tls = this.#transport?.tls ?? false;
     const certificate = account?.certificate && this.#transport?.clientCertificate();
     const handlesExpiredPassword = (this.capabilities & Capability.CAN_HANDLE_EXPIRED_PASSWORDS) !== 0;
-    checkLoginAllowed(account, { ...verdict, user: response.user, host, tls, certificate, handlesExpiredPassword });
     const { user, database, collationId, attributes, capabilities } = response;
+    const isOwner = (): boolean => this.#transport?.isOwner() === true;
+    checkLoginAllowed(account, { ...verdict, user, host, tls, isOwner, certificate, handlesExpiredPassword });
     const identity = {
       user,
       host,

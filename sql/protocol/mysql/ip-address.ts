@@ -47,3 +47,7 @@ export function networkMatcher(network: string): (address: bigint) => boolean {
   if (base === undefined || hostBits < 0n) throw new Error(`${network} is neither an IP address nor a network`);
   return (address) => address >> hostBits === base >> hostBits;
 }
+
+export function isLoopbackAddress(address: string): boolean {
+  return /^((::ffff:)?127(\.\d{1,3}){3}|::1)$/.test(address);
+}

@@ -7,7 +7,14 @@ import { X509Certificate } from 'node:crypto';
 import { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { type SecureContext, type SecureContextOptions, TLSSocket } from 'node:tls';
-import { acceptTlsByRelay, readDirectly, recoverWith, runtime, writeDirectly } from '../../../base/index.ts';
+import {
+  acceptTlsByRelay,
+  isPeerSameUser,
+  readDirectly,
+  recoverWith,
+  runtime,
+  writeDirectly,
+} from '../../../base/index.ts';
 import type { ClientCertificate } from './auth/admission.ts';
 
 export interface TlsContext {
@@ -39,6 +46,8 @@ export class Transport {
   /** Undefined for an in-process stream and a Unix socket. */
   readonly remoteAddress: string | undefined;
   readonly isUnixSocket: boolean;
+  /** The stream as it was accepted, before TLS. */
+  readonly #accepted: Duplex;
   #socket: Duplex;
   /** The same socket, while it is an unencrypted OS socket. */
   #plainSocket: Socket | undefined;
@@ -50,6 +59,7 @@ export class Transport {
 
   constructor(socket: Duplex, listener: TransportListener, isUnixSocket = false) {
     this.isUnixSocket = isUnixSocket;
+    this.#accepted = socket;
     this.#socket = socket;
     this.#listener = listener;
     if (socket instanceof Socket && !isUnixSocket) {
@@ -72,6 +82,11 @@ export class Transport {
   /** Whether the bytes are encrypted, or never pass through a network. */
   get isSecure(): boolean {
     return this.isUnixSocket || !(this.#socket instanceof Socket) || this.#socket instanceof TLSSocket;
+  }
+
+  /** Returns whether the peer is this process, or is known to run as the same operating system user. */
+  isOwner(): boolean {
+    return !(this.#accepted instanceof Socket) || isPeerSameUser(this.#accepted, this);
   }
 
   /** Negotiated protocol and cipher, for the Ssl_version and Ssl_cipher status variables. */

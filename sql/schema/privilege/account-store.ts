@@ -39,6 +39,8 @@ export interface AccountCredentials {
   readonly globalGrants?: string;
   /** The password has expired. Clients that cannot handle expired passwords are refused. */
   readonly isExpired?: boolean;
+  /** Without a password, only the operating system user who runs the server may log in. */
+  readonly isReservedForOwner?: boolean;
   /** Called with the result of every password attempt. Throws SqlError 3955 if the account is blocked. */
   tried?(isRight: boolean): void;
   /** Whether failed logins have blocked the account. */

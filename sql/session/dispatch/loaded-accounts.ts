@@ -1,5 +1,6 @@
 /** Finds the account of a client among the accounts as they were last loaded, without reading the store. */
 
+import { hashPassword } from '../../protocol/mysql/auth/password-hash.ts';
 import type { AccountSource } from '../../protocol/mysql/session-port.ts';
 import { AccountAccess } from '../../schema/privilege/account-access.ts';
 import { type Account, type AccountCredentials, credentialsOf } from '../../schema/privilege/account-store.ts';
@@ -15,7 +16,8 @@ export class LoadedAccounts implements AccountSource {
   readonly #server: ServerContext;
   readonly #roleSettings: RoleSettings;
   /** Every HTTP request looks its account up. A changed account is a new object. */
-  readonly #credentials = new WeakMap<Account, AccountCredentials>();
+  #credentials = new WeakMap<Account, AccountCredentials>();
+  #ownerPassword: { readonly text: string; readonly hashes: Map<Account['plugin'], Uint8Array> } | undefined;
 
   constructor(server: ServerContext, roleSettings: RoleSettings) {
     this.#server = server;
@@ -24,6 +26,16 @@ export class LoadedAccounts implements AccountSource {
 
   get requiresSecureTransport(): boolean {
     return this.#server.globals.number('require_secure_transport') === 1;
+  }
+
+  /**
+   * While root has no password, a local client that knows this one counts as the operating system user who runs the
+   * server. It is for systems that do not reveal a client's user. Only this process accepts it, and no account stores it.
+   */
+  acceptOwnerPassword(text: string): void {
+    if (text === this.#ownerPassword?.text) return;
+    this.#ownerPassword = { text, hashes: new Map() };
+    this.#credentials = new WeakMap();
   }
 
   match(user: string, host: string): Account | undefined {
@@ -52,8 +64,17 @@ export class LoadedAccounts implements AccountSource {
     if (known?.isExpired === isExpired) return known;
     const tried = (isRight: boolean): void => usage.recordLoginAttempt(account, isRight);
     const isBlocked = (): boolean => usage.blockedDays(account) > 0;
-    const credentials = { ...credentialsOf(account), isExpired, tried, isBlocked };
+    const credentials = { ...credentialsOf(account), ...this.#ownerRuleOf(account), isExpired, tried, isBlocked };
     this.#credentials.set(account, credentials);
     return credentials;
+  }
+
+  #ownerRuleOf({ user, authentication, plugin }: Account): Partial<AccountCredentials> {
+    if (user !== 'root' || authentication !== '') return {};
+    if (this.#ownerPassword === undefined) return { isReservedForOwner: true };
+    const { text, hashes } = this.#ownerPassword;
+    const hash = hashes.get(plugin) ?? Buffer.from(hashPassword(plugin, text, this.#server.env.random), 'latin1');
+    hashes.set(plugin, hash);
+    return { isReservedForOwner: true, secondAuthenticationString: hash };
   }
 }

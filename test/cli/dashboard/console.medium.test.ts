@@ -16,7 +16,10 @@ let client: Connection;
 let visitor: DashboardClient;
 
 before(async () => {
-  server = await startServer({ extraArguments: ['--memory'] });
+  server = await startServer({
+    extraArguments: ['--memory'],
+    environment: { SHOAL_HTTP_TRUSTED_PROXIES: '127.0.0.1' },
+  });
   client = await createConnection({ uri: server.url, multipleStatements: true, rowsAsArray: true });
   await client.query(`CREATE DATABASE shop; USE shop;
     CREATE TABLE item (id INT PRIMARY KEY, name VARCHAR(20), KEY (name)); CREATE TABLE secret (id INT PRIMARY KEY);

@@ -40,7 +40,11 @@ function ctlHealth(): Promise<readonly [exitCode: unknown, output: string]> {
 }
 
 before(async () => {
-  cluster = await startCluster({ stores: 3, gateways: 1, environment: { SHOAL_BINLOG_MODE: 'off' } });
+  cluster = await startCluster({
+    stores: 3,
+    gateways: 1,
+    environment: { SHOAL_BINLOG_MODE: 'off', SHOAL_HTTP_TRUSTED_PROXIES: '127.0.0.1' },
+  });
   gateway = cluster.gateways[0] ?? assert.fail();
   await untilReplicated(cluster, 3);
   const client = await createConnection({ uri: gateway.url, multipleStatements: true });

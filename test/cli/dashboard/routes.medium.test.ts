@@ -17,7 +17,7 @@ let page: string;
 
 before(async () => {
   dataDirectory = await mkdtemp(join(tmpdir(), 'shoal-page-'));
-  server = await startServer({ dataDirectory });
+  server = await startServer({ dataDirectory, environment: { SHOAL_HTTP_TRUSTED_PROXIES: '127.0.0.1' } });
   client = await createConnection(server.url);
   page = `http://127.0.0.1:${server.statusPort}/`;
 });

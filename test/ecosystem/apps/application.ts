@@ -59,7 +59,7 @@ export type ProcessOptions = Pick<SpawnOptions, 'env' | 'uid' | 'gid'>;
 /** One installation of an application: a temporary folder, an empty database and the processes that use them. */
 export class Site {
   readonly folder = mkdtempSync(join(tmpdir(), 'shoal-app-'));
-  /** The database server's port on 127.0.0.1. The account is `root`, without a password. */
+  /** The database server's port on 127.0.0.1. The account is `root`, without a password, for processes of this user. */
   readonly port: number;
   readonly database: string;
   readonly sql: Connection;

@@ -26,7 +26,7 @@ function configuration({ folder, port, database }: Site, httpPort: number): stri
       OFFLINE_MODE: true,
       DISABLE_SSH: true,
     },
-    database: { DB_TYPE: 'mysql', HOST: `127.0.0.1:${port}`, NAME: database, USER: 'root' },
+    database: { DB_TYPE: 'mysql', HOST: `127.0.0.1:${port}`, NAME: database, USER: 'gitea' },
     security: { INSTALL_LOCK: true, DISABLE_WEBHOOKS: true },
     repository: { DISABLE_MIGRATIONS: true },
     indexer: { ISSUE_INDEXER_TYPE: 'db' },
@@ -117,6 +117,9 @@ export async function installGitea(site: Site, issues: number): Promise<Website>
   copyFileSync(join(condaFolder([PACKAGE]), 'bin', 'gitea'), join(site.folder, 'gitea'));
   writeFileSync(settings, configuration(site, port));
   if (options.uid !== undefined) for (const path of [site.folder, settings]) chownSync(path, NOBODY, NOBODY);
+  // As another user of the machine, it cannot log in as root.
+  await site.sql.query('CREATE USER IF NOT EXISTS gitea');
+  await site.sql.query('GRANT ALL ON ??.* TO gitea', [site.database]);
   await site.run(command(site, 'migrate'), options);
   const account = ['--username', 'skipper', '--password', PASSWORD, '--email', 'skipper@example.com', '--admin'];
   const created = await site.run(command(site, 'admin', 'user', 'create', ...account, '--access-token'), options);

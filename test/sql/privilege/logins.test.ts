@@ -108,7 +108,8 @@ test('logins over HTTP and gRPC follow dual passwords, password expiry and faile
   const server = await startSqlServer();
   t.after(() => server.close());
   const root = await server.connect();
-  const logIn = (password: string) => checkPlainPassword(server.sql.sessions, { user: 'a', password, host: 'far' });
+  const logIn = (password: string) =>
+    checkPlainPassword(server.sql.sessions, { user: 'a', password, host: 'far' }, { isOwner: () => false });
   await root.query("CREATE USER a IDENTIFIED BY 'one' FAILED_LOGIN_ATTEMPTS 1 PASSWORD_LOCK_TIME 1");
   await root.query("ALTER USER a IDENTIFIED BY 'two' RETAIN CURRENT PASSWORD");
   await logIn('one');

@@ -6,7 +6,9 @@ import { createConnection, type RowDataPacket } from 'mysql2/promise';
 import { realEnv } from '../../../base/index.ts';
 import type { UnaryCall } from '../../../base/rpc/index.ts';
 import { Shoal } from '../../../embedded/index.ts';
+import { ClientSockets } from '../../../sql/protocol/flight/client-sockets.ts';
 import { Logins } from '../../../sql/protocol/flight/logins.ts';
+import { TrustedProxies } from '../../../sql/protocol/mysql/client-origin.ts';
 import { MySqlServer } from '../../../sql/protocol/mysql/mysql-server.ts';
 import { makeServerCertificate } from '../../../sql/protocol/mysql/server-certificate.ts';
 import { startSqlServer } from '../session/sql-server.ts';
@@ -65,7 +67,8 @@ test('tls_version decides which protocol versions new connections may use', asyn
 test('a Flight SQL login stays valid only while a new login with its password would succeed', async (t) => {
   const server = await startSqlServer();
   const { clock, random } = realEnv;
-  const logins = new Logins({ clock, random, sessions: server.sql.sessions, newConnectionId: () => 77 }, false);
+  const port = { isEncrypted: false, proxies: new TrustedProxies({ networks: [] }), sockets: new ClientSockets() };
+  const logins = new Logins({ clock, random, sessions: server.sql.sessions, newConnectionId: () => 77 }, port);
   t.after(async () => {
     await logins.close();
     await server.close();

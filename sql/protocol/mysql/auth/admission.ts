@@ -1,6 +1,6 @@
 /**
- * The login checks other than the password, for every authentication method: account locks, TLS requirements and
- * password expiry.
+ * The login checks other than the password, for every authentication method: the operating system user of a root
+ * without a password, account locks, TLS requirements and password expiry.
  */
 
 import { sqlErrors } from '../../../../engine/index.ts';
@@ -15,7 +15,12 @@ export interface ClientCertificate {
   readonly cipher: string;
 }
 
-export interface LoginAttempt extends AuthenticationVerdict {
+export interface ClientProcess {
+  /** Returns whether the client is known to run as the server's operating system user. It may cost system calls. */
+  isOwner(): boolean;
+}
+
+export interface LoginAttempt extends AuthenticationVerdict, ClientProcess {
   readonly user: string;
   readonly host: string;
   readonly tls: boolean;
@@ -29,16 +34,25 @@ export function checkTransport({ requiresSecureTransport }: AccountSource, isSec
   if (requiresSecureTransport === true && !isSecure) throw sqlErrors.secureTransportRequired();
 }
 
+/** Returns whether the client relies on being the server's operating system user, and is not. */
+export function isOtherUser(
+  account: AccountCredentials | undefined,
+  attempt: Pick<LoginAttempt, 'usedPassword' | 'isOwner'>,
+): boolean {
+  return account?.isReservedForOwner === true && !attempt.usedPassword && !attempt.isOwner();
+}
+
 /** Throws SqlError 1045, 1862, 3118 and 3955. */
 export function checkLoginAllowed(account: AccountCredentials | undefined, attempt: LoginAttempt): void {
-  account?.tried?.(attempt.accepted);
-  checkAdmission(account, attempt);
+  const accepted = attempt.accepted && !isOtherUser(account, attempt);
+  account?.tried?.(accepted);
+  checkAdmission(account, { ...attempt, accepted });
 }
 
 /** Like `checkLoginAllowed`, but it neither counts a failed login nor resets their count. */
 export function checkAdmission(account: AccountCredentials | undefined, attempt: LoginAttempt): void {
   const denied = (): Error => sqlErrors.accessDenied(attempt.user, attempt.host, attempt.usedPassword);
-  if (account === undefined || !attempt.accepted) throw denied();
+  if (account === undefined || !attempt.accepted || isOtherUser(account, attempt)) throw denied();
   if (account.locked) throw sqlErrors.accountHasBeenLocked(account.user, account.hostPattern);
   if (account.requireTls && !(attempt.tls && meetsCertificateRequirements(account, attempt.certificate)))
     throw denied();

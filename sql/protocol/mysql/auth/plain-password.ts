@@ -4,7 +4,7 @@ import { defined } from '../../../../base/index.ts';
 import { SqlError } from '../../../../engine/index.ts';
 import type { AccountCredentials } from '../../../schema/privilege/account-store.ts';
 import type { AccountSource } from '../session-port.ts';
-import { checkAdmission, checkLoginAllowed, checkTransport } from './admission.ts';
+import { type ClientProcess, checkAdmission, checkLoginAllowed, checkTransport, isOtherUser } from './admission.ts';
 import { storedPasswords } from './authenticator.ts';
 import { checkPassword } from './caching-sha2-password.ts';
 import { hashNativePassword } from './native-password.ts';
@@ -37,11 +37,12 @@ export interface VerifiedCredentials extends Omit<PlainCredentials, 'password'> 
 export async function checkPlainPassword(
   sessions: AccountSource,
   { user, password, host, tls = false }: PlainCredentials,
+  { isOwner }: ClientProcess,
 ): Promise<VerifiedCredentials> {
   checkTransport(sessions, tls);
   const account = await sessions.findAccount(user, host);
   const hash = account && storedPasswords(account).find((stored) => isPasswordOf(account.plugin, stored, password));
-  checkLoginAllowed(account, { user, host, tls, accepted: hash !== undefined, usedPassword: password !== '' });
+  checkLoginAllowed(account, { user, host, tls, isOwner, accepted: hash !== undefined, usedPassword: password !== '' });
   return {
     user,
     host,
@@ -51,10 +52,19 @@ export async function checkPlainPassword(
   };
 }
 
+/**
+ * Whether these credentials rest on an operating system user that the client does not have. It must then neither use
+ * their login nor end it.
+ */
+export function belongToOtherUser({ account, hash }: VerifiedCredentials, { isOwner }: ClientProcess): boolean {
+  return isOtherUser(account, { usedPassword: hash.length > 0, isOwner });
+}
+
 /** Whether the same password would still get the client in, as the same account with the same global privileges. */
 export async function areCredentialsStillValid(
   sessions: AccountSource,
   { user, host, tls = false, account: before, hash }: VerifiedCredentials,
+  { isOwner }: ClientProcess,
 ): Promise<boolean> {
   const account = await sessions.findAccount(user, host);
   if (account?.user !== before.user || account.hostPattern !== before.hostPattern) return false;
@@ -62,7 +72,7 @@ export async function areCredentialsStillValid(
   if (!storedPasswords(account).some((stored) => stored === hash || Buffer.compare(stored, hash) === 0)) return false;
   try {
     checkTransport(sessions, tls);
-    checkAdmission(account, { user, host, tls, accepted: true, usedPassword: hash.length > 0 });
+    checkAdmission(account, { user, host, tls, isOwner, accepted: true, usedPassword: hash.length > 0 });
     return true;
   } catch (error) {
     if (error instanceof SqlError) return false;

@@ -6,10 +6,8 @@
 import { yieldNow } from '../../../../base/index.ts';
 import { isStrongEnough, sqlErrors } from '../../../../engine/index.ts';
 import type { UserSpecification } from '../../../../parser/index.ts';
-import { hashCachingSha2Password } from '../../../protocol/mysql/auth/caching-sha2-password.ts';
-import { hashNativePassword } from '../../../protocol/mysql/auth/native-password.ts';
+import { hashPassword } from '../../../protocol/mysql/auth/password-hash.ts';
 import { isPasswordOf } from '../../../protocol/mysql/auth/plain-password.ts';
-import { hashSha256Password } from '../../../protocol/mysql/auth/sha256-password.ts';
 import { type Account, accountName, type FormerPassword } from '../../../schema/privilege/account-store.ts';
 import { DAY_MS } from '../../../schema/privilege/account-usage.ts';
 import type { Session } from '../../state/session.ts';
@@ -75,9 +73,7 @@ export function authenticationStringFor(
     return authentication;
   }
   if (given.password === undefined) return given.plugin === undefined ? undefined : '';
-  if (plugin === 'mysql_native_password') return hashNativePassword(given.password);
-  const hash = plugin === 'sha256_password' ? hashSha256Password : hashCachingSha2Password;
-  return hash(given.password, session.env.random.bytes(20));
+  return hashPassword(plugin, given.password, session.env.random);
 }
 
 /** Returns a new account with its first password. Throws errors 1524, 1819 and 1827. */
