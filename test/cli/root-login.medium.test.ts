@@ -10,6 +10,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, type TestContext, test } from 'node:test';
 import { promisify } from 'node:util';
+import { authPlugins } from 'mysql2';
 import { type ConnectionOptions, createConnection } from 'mysql2/promise';
 import { canIdentifyPeers } from '../../base/index.ts';
 import { TOKEN_HEADER } from '../../dashboard/reports/api.ts';
@@ -192,7 +193,9 @@ test('where the server cannot tell who connects, it generates a password that th
   if (process.platform !== 'win32') equal((await stat(path)).mode & 0o777, 0o600);
 
   const ports = portsOf(await start(t, { dataDirectory, nodeArguments: AS_STRANGER }));
-  await createApp({ port: ports.sql, password });
+  // Some drivers do not ask for the RSA key, so the first login must not need it.
+  const withoutKey = authPlugins.caching_sha2_password({ onServerPublicKey: () => fail('the key was needed') });
+  await createApp({ port: ports.sql, password, authPlugins: { caching_sha2_password: withoutKey } });
   assertAll(await admissions(ports, password), true);
   assertAll(await admissions(ports), false);
   assertAll(await admissions(ports, 'wrong'), false);

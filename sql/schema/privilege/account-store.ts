@@ -41,6 +41,8 @@ export interface AccountCredentials {
   readonly isExpired?: boolean;
   /** Without a password, only the operating system user who runs the server may log in. */
   readonly isReservedForOwner?: boolean;
+  /** A digest for the fast path of caching_sha2_password, so that even a first login needs neither TLS nor the RSA key. */
+  readonly knownDigest?: Buffer;
   /** Called with the result of every password attempt. Throws SqlError 3955 if the account is blocked. */
   tried?(isRight: boolean): void;
   /** Whether failed logins have blocked the account. */

@@ -1,5 +1,6 @@
 /** Finds the account of a client among the accounts as they were last loaded, without reading the store. */
 
+import { doubleDigest } from '../../protocol/mysql/auth/caching-sha2-password.ts';
 import { hashPassword } from '../../protocol/mysql/auth/password-hash.ts';
 import type { AccountSource } from '../../protocol/mysql/session-port.ts';
 import { AccountAccess } from '../../schema/privilege/account-access.ts';
@@ -75,6 +76,6 @@ export class LoadedAccounts implements AccountSource {
     const { text, hashes } = this.#ownerPassword;
     const hash = hashes.get(plugin) ?? Buffer.from(hashPassword(plugin, text, this.#server.env.random), 'latin1');
     hashes.set(plugin, hash);
-    return { isReservedForOwner: true, secondAuthenticationString: hash };
+    return { isReservedForOwner: true, secondAuthenticationString: hash, knownDigest: doubleDigest(Buffer.from(text)) };
   }
 }

@@ -136,7 +136,7 @@ export class Authenticator {
     const passwords = account === undefined ? [] : storedPasswords(account);
     const keyOf = (stored: Uint8Array): string =>
       `${account?.user}@${account?.hostPattern}\0${Buffer.from(stored).toString('latin1')}`;
-    const known = passwords.map((stored) => this.#passwordDigestCache.get(keyOf(stored)));
+    const known = [account?.knownDigest, ...passwords.map((stored) => this.#passwordDigestCache.get(keyOf(stored)))];
     if (known.some((twice) => twice !== undefined && checkFastResponse(twice, nonce, response))) {
       exchange.send(Buffer.from([AUTH_MORE_DATA, FAST_AUTH_SUCCESS]));
       return true;
