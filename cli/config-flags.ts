@@ -15,6 +15,13 @@ const TLS_FLAGS: Flags = {
   '--cert <file>': 'security.cert-path',
   '--key <file>': 'security.key-path',
   '--tls-mode <mode>': 'security.tls-mode',
+  '--insecure': 'security.insecure',
+};
+const MEMBER_FLAGS: Flags = {
+  '--token <token>': 'security.token',
+  '--token-file <file>': 'security.token-file',
+  '--join-secret-file <file>': 'security.join-secret-file',
+  ...TLS_FLAGS,
 };
 const SQL_FLAGS: Flags = {
   '--data-dir <dir>': 'server.data-dir',
@@ -44,7 +51,7 @@ function nodeFlags(table: 'pd' | 'store' | 'binlog' | 'columnar'): Flags {
     '--addr <host:port>': `${table}.addr`,
     '--advertise-addr <host:port>': `${table}.advertise-addr`,
     '--status-port <port>': `${table}.status-port`,
-    ...TLS_FLAGS,
+    ...MEMBER_FLAGS,
     '--cert-allowed-cn <name,…>': 'security.cert-allowed-cn',
     ...MEMORY,
     ...LOG,
@@ -67,7 +74,7 @@ export const CONFIG_FLAGS: Readonly<Record<ConfigurableCommand, Flags>> = {
     '--pd-members <count>': 'node.pd-members',
     ...RAFT,
     '--labels <key=value,…>': 'store.labels',
-    ...TLS_FLAGS,
+    ...MEMBER_FLAGS,
     '--cert-allowed-cn <name,…>': 'security.cert-allowed-cn',
   },
   pd: {
@@ -85,10 +92,10 @@ export const CONFIG_FLAGS: Readonly<Record<ConfigurableCommand, Flags>> = {
     '--labels <key=value,…>': 'store.labels',
     '--shortcuts <mode>': 'store.shortcuts',
   },
-  sql: { ...PD, ...SQL_FLAGS, ...TLS_FLAGS, '--labels <key=value,…>': 'server.labels' },
+  sql: { ...PD, ...SQL_FLAGS, ...MEMBER_FLAGS, '--labels <key=value,…>': 'server.labels' },
   binlog: { ...PD, ...nodeFlags('binlog') },
   columnar: { ...PD, ...nodeFlags('columnar') },
-  ctl: { ...PD, ...TLS_FLAGS },
+  ctl: { '--data-dir <dir>': 'server.data-dir', ...PD, ...TLS_FLAGS },
 };
 
 /** Second names of flags: the one that the mysql client uses, and the one of `shoal playground`. */

@@ -107,9 +107,10 @@ const server = z.strictObject({
     optionalAddress.default(''),
     'The address that other gateways connect to for those values, if it differs from the listening address.',
   ),
-  'data-dir': sqlKey(
+  'data-dir': key(
     z.string().min(1).default('shoal-data'),
-    'The data directory. A gateway stores no table data there, only its certificate, logs and temporary files.',
+    ['start', 'sql', 'ctl'],
+    'The data directory. A gateway stores no table data there, only its certificates, logs and temporary files. `shoal ctl` reads the credentials of a member from it.',
   ),
   cores: startKey(
     integer(0, 20).default(0),
@@ -329,9 +330,26 @@ const raft = z.strictObject({
 
 const security = z
   .strictObject({
+    token: processKey(
+      z.string().default(''),
+      'A join token from `shoal ctl token`. It is ignored once the process has [joined](../operate/security.md#cluster-ports).',
+    ),
+    'token-file': processKey(path.default(''), 'A file that holds a join token.'),
+    'join-secret-file': processKey(
+      path.default(''),
+      'A file with a secret that all processes share, in place of tokens. It is meant for [automated deployments](../operate/security.md#joining-without-tokens).',
+    ),
+    'cert-lifetime-s': processKey(
+      integer(10, 315_360_000).default(31_536_000),
+      'How long the certificate that a member issues to itself is valid. It is renewed after half of this time.',
+    ),
+    insecure: mutualTlsKey(
+      z.boolean().default(false),
+      'Run without TLS if there are no credentials, so that anyone who can connect can read and change all data.',
+    ),
     'ca-path': mutualTlsKey(
       path.default(''),
-      'The CA certificate (PEM) for mutual TLS between the processes of a cluster. Set all three keys or none. A single server ignores them.',
+      'Your own CA certificate (PEM) for mutual TLS between the processes of a cluster. Set all three keys or none. A single server ignores them.',
     ),
     'cert-path': mutualTlsKey(path.default(''), 'The certificate (PEM) of this process for mutual TLS.'),
     'key-path': mutualTlsKey(path.default(''), 'The private key (PEM) of this process for mutual TLS.'),
@@ -348,8 +366,8 @@ const security = z
   .refine((it) => new Set([it['ca-path'], it['cert-path'], it['key-path']].map((file) => file === '')).size === 1, {
     message: 'ca-path, cert-path and key-path must be set together',
   })
-  .refine((it) => it['tls-mode'] === 'require' || it['ca-path'] !== '', {
-    message: 'tls-mode requires ca-path, cert-path and key-path',
+  .refine((it) => it['ca-path'] === '' || it.token + it['token-file'] + it['join-secret-file'] === '', {
+    message: 'a process with its own certificates (ca-path) takes no token or join secret',
   })
   .refine((it) => it['cert-allowed-cn'].length === 0 || it['ca-path'] !== '', {
     message: 'cert-allowed-cn requires ca-path, cert-path and key-path',

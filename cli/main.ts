@@ -15,6 +15,7 @@ import { addMigrateCommand } from './migrate/command.ts';
 import type { RecoverFlags } from './node/recover-node.ts';
 import { checkNodeSettings } from './node/settings.ts';
 import type { ChildFlags } from './playground/children.ts';
+import { DEFAULT_PLAYGROUND_DIRECTORY } from './playground/layout.ts';
 import type { PlaygroundFlags } from './playground/playground.ts';
 import { type RunOptions, runProcess } from './run-process.ts';
 import { addShellCommand } from './shell/command.ts';
@@ -22,7 +23,7 @@ import { explainStartError } from './start-error.ts';
 import { addExportCommand, addImportCommand } from './transfer/commands.ts';
 
 /** The flags that this file reads itself. The others only set configuration keys. */
-type CommonFlags = ChildFlags & RunOptions;
+type CommonFlags = ChildFlags & RunOptions & { readonly token?: string };
 
 interface StartFlags extends CommonFlags {
   readonly binlog?: string | undefined;
@@ -38,14 +39,20 @@ function readConfigFile(path: string): { path: string; text: string } {
   }
 }
 
+/** Other users can read a process's command line. Setting the title overwrites it. */
+function hideToken({ token }: CommonFlags): void {
+  if (token) process.title = ['shoal', ...process.argv.slice(2)].join(' ').replaceAll(token, '***');
+}
+
 function configOf(command: ConfigurableCommand, flags: CommonFlags): Config {
+  hideToken(flags);
   const file = flags.config === undefined ? undefined : readConfigFile(flags.config);
   return loadConfig(configSchema, { file, environment: process.env, flags: flagValues(command, flags) });
 }
 
 /** A playground's own flags are not those of a server, apart from these. */
-function playgroundConfig({ config, memoryBudgetMb }: PlaygroundFlags): Config {
-  const flags = { memoryBudgetMb, ...(config !== undefined && { config }) };
+function playgroundConfig({ config, memoryBudgetMb, insecure }: PlaygroundFlags): Config {
+  const flags = { memoryBudgetMb, insecure, ...(config !== undefined && { config }) };
   return configOf('start', flags);
 }
 
@@ -125,10 +132,10 @@ const ctl = withConfigFlags(program.command('ctl'), 'ctl')
   .description('inspect and administer a cluster through PD')
   .option('--json', 'print the result as JSON');
 addCtlCommands(ctl, async (question) => {
-  const flags = ctl.opts<CommonFlags>();
+  const flags = ctl.opts<CommonFlags & { readonly dataDir?: string }>();
   await withErrorReport(async () => {
     const { runCtlRequest } = await import('./ctl/pd-request.ts');
-    await runCtlRequest(configOf('ctl', flags), question, flags.json === true);
+    await runCtlRequest(configOf('ctl', flags), question, flags);
   });
 });
 
@@ -147,8 +154,9 @@ program
   )
   .option('--labels <key=a/b/…>', 'store labels, assigned round-robin, such as region=us/eu/eu')
   .option('--tikv [folder]', "use TiKV's pd-server and tikv-server, from this folder or from the PATH")
-  .option('--tls', 'use mutual TLS between the processes, with certificates in the data directory')
-  .option('--data-dir <dir>', 'the parent of all data directories', 'shoal-playground')
+  .option('--tls', 'use certificate files in the data directory, as on TiKV, instead of joining with a secret')
+  .option('--insecure', helpFor('security.insecure'))
+  .option('--data-dir <dir>', 'the parent of all data directories', DEFAULT_PLAYGROUND_DIRECTORY)
   .option('--base-port <port>', 'the MySQL port; the next 99 ports are used too', parsePort, 4000)
   .option(
     '--memory-budget-mb <size>',
@@ -179,6 +187,7 @@ Examples:
   shoal start --memory --init a.sql   run an in-memory server for tests, initialized by a.sql
   shoal import items.csv              turn a file into a table
   shoal start --addr B --join A       run a node at B (HOST:PORT) in the cluster of the node at A
+  shoal ctl token                     print the token that a new node needs in SHOAL_SECURITY_TOKEN
   shoal playground                    run a test cluster on this machine
   shoal migrate mysql://USER@HOST     move in from a running MySQL server
   shoal backup DIRECTORY --log        take a full backup, then back up the binlog continuously`,

@@ -18,11 +18,11 @@ type Connector = ReturnType<ChannelCredentials['_createSecureConnector']>;
 const FRAME_HEADER_BYTES = 9;
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
 const TLS_EXPECTED_MESSAGE =
-  'the server closed the connection without a response; if it uses TLS, this process needs a certificate (--ca, --cert and --key)';
+  'the server closed the connection without a response; if it uses TLS, this process needs a certificate: give shoal ctl the --data-dir of a member, and a server a join token, or give --ca, --cert and --key';
 
 const contexts = new WeakMap<RpcCertificates, tls.SecureContext>();
 
-function contextOf(certificates: RpcCertificates): tls.SecureContext {
+export function contextOf(certificates: RpcCertificates): tls.SecureContext {
   const { ca, cert, key } = certificates;
   const context =
     contexts.get(certificates) ??
@@ -41,7 +41,7 @@ function handshakeProblem({ code = '', message }: NodeJS.ErrnoException): string
 }
 
 /** A server does not tell why it refuses a certificate, so the cause is derived from the certificate itself. */
-function certificateRejectionReason({ ca, cert }: RpcCertificates, nowMs: number): string {
+function certificateRejectionReason({ ca, cert }: RpcCertificates, isMember: boolean, nowMs: number): string {
   const chain = (pem: Uint8Array): X509Certificate[] =>
     (Buffer.from(pem).toString().match(CERTIFICATE) ?? []).map((text) => new X509Certificate(text));
   const authorities = chain(ca);
@@ -49,6 +49,7 @@ function certificateRejectionReason({ ca, cert }: RpcCertificates, nowMs: number
   const own = `the certificate of this process (${new X509Certificate(cert).subject?.replaceAll('\n', ', ')})`;
   const problem = validityProblem(cert, nowMs) ?? (isSigned ? undefined : 'is not signed by the trusted CA');
   if (problem !== undefined) return `${own} ${problem}`;
+  if (isMember) return `the server closed the connection after the handshake; it is stopping, or has revoked ${own}`;
   return `the server closed the connection after the handshake; check that its CA and security.cert-allowed-cn accept ${own}`;
 }
 
@@ -123,6 +124,7 @@ export class ClientSecurity extends ChannelCredentials {
         ...(isIP(host) === 0 && { servername: host }),
         secureContext: contextOf(certificates),
         rejectUnauthorized: true,
+        ...(security.membership && { checkServerIdentity: () => undefined }),
         ALPNProtocols: ['h2'],
       });
       const fail = (error: Error): void => {
@@ -132,9 +134,15 @@ export class ClientSecurity extends ChannelCredentials {
       socket.once('error', fail).on('error', () => undefined);
       socket.once('close', () => reject(new Error('the connection closed during the TLS handshake')));
       socket.once('secureConnect', () => {
+        if (!security.admitMember(socket))
+          return void socket.destroy(new Error('the server is not a member of the cluster'));
         // In TLS 1.3 the server checks the client's certificate only after the client has finished its handshake.
         const ended = (): void =>
-          conclude(socket.bytesRead === 0 ? certificateRejectionReason(certificates, this.#clock.nowMs()) : undefined);
+          conclude(
+            socket.bytesRead === 0
+              ? certificateRejectionReason(certificates, security.membership !== undefined, this.#clock.nowMs())
+              : undefined,
+          );
         socket.off('error', fail).once('end', ended).once('error', ended);
         resolve(socket);
       });

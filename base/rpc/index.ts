@@ -34,14 +34,19 @@ export { addHealthService } from './health-service.ts';
 export { httpGet } from './http-get.ts';
 export { IdentityGuard, type RpcIdentity } from './identity.ts';
 export { MAX_RECONNECT_MS } from './limits.ts';
+export { callMembership } from './membership-call.ts';
 export { encodeMessage } from './message-codec.ts';
 export { messagesOf } from './messages-of.ts';
 export { RpcError, type RpcErrorCode, rpcErrorOf } from './rpc-error.ts';
 export {
+  type MembershipPeer,
+  type MembershipPolicy,
   type RpcCertificate,
   type RpcCertificates,
   RpcSecurity,
+  type RpcSecurityOptions,
   type TlsFailure,
+  type TlsMode,
 } from './security.ts';
 export type {
   CallOptions,

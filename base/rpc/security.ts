@@ -1,5 +1,9 @@
 /** Transport security between the nodes of a cluster: the certificates for mutual TLS, and the causes of its failures. */
 
+import { X509Certificate } from 'node:crypto';
+import type { TLSSocket } from 'node:tls';
+import type { Timers } from '../env/env.ts';
+
 /** The certificate and private key, in PEM, of a server whose clients authenticate with a password. */
 export interface RpcCertificate {
   readonly cert: Uint8Array;
@@ -16,6 +20,25 @@ export interface TlsFailure {
   readonly direction: 'incoming' | 'outgoing';
   readonly peer: string;
   readonly cause: string;
+  /** The subject of the certificate that a refused client has sent. */
+  readonly commonName?: string | undefined;
+}
+
+/** The other side of a membership call (`membership-call.ts`). */
+export interface MembershipPeer {
+  readonly address: string;
+  /** Undefined unless it is valid and signed by the CA. */
+  readonly certificate: X509Certificate | undefined;
+  /** A value that only the two ends of this TLS connection know. */
+  readonly binding: Uint8Array;
+}
+
+/** Decides which certificates of the CA belong to members. It takes the place of the check of a server's host name. */
+export interface MembershipPolicy {
+  readonly timers: Timers;
+  admits(certificate: X509Certificate): boolean;
+  /** Serves a membership call. `request` is unvalidated, and undefined if it could not be read. */
+  respond(request: unknown, peer: MembershipPeer): Promise<object>;
 }
 
 /**
@@ -29,6 +52,7 @@ export interface RpcSecurityOptions {
   readonly mode?: TlsMode;
   /** The common names that a client's certificate may have. If there are none, the CA's signature is enough. */
   readonly allowedNames?: readonly string[];
+  readonly membership?: MembershipPolicy;
   /** Called for each connection that fails because of TLS. */
   readonly onFailure?: (failure: TlsFailure) => void;
 }
@@ -39,6 +63,8 @@ export class RpcSecurity {
   hasReloadFailed = false;
   readonly #options: RpcSecurityOptions;
   readonly #listeners = new Set<() => void>();
+  /** The open connections with members, in both directions. */
+  readonly #connections = new Map<TLSSocket, X509Certificate>();
   #certificates: RpcCertificates;
 
   constructor(certificates: RpcCertificates, options: RpcSecurityOptions = {}) {
@@ -69,6 +95,26 @@ export class RpcSecurity {
   onReplace(listener: () => void): () => void {
     this.#listeners.add(listener);
     return () => void this.#listeners.delete(listener);
+  }
+
+  get membership(): MembershipPolicy | undefined {
+    return this.#options.membership;
+  }
+
+  /** Returns whether the peer of a verified connection is a member. If so, it stays subject to later checks. */
+  admitMember(socket: TLSSocket): boolean {
+    const { membership } = this;
+    if (membership === undefined) return true;
+    const certificate = new X509Certificate(socket.getPeerCertificate().raw);
+    if (!membership.admits(certificate)) return false;
+    this.#connections.set(socket, certificate);
+    socket.once('close', () => this.#connections.delete(socket));
+    return true;
+  }
+
+  /** Closes the connections with peers that are no longer members. */
+  closeRefusedConnections(): void {
+    for (const [socket, certificate] of this.#connections) if (!this.membership?.admits(certificate)) socket.destroy();
   }
 
   allowsCommonName(commonName: string): boolean {

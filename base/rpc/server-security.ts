@@ -4,6 +4,7 @@ import type { Http2SecureServer } from 'node:http2';
 import type { TLSSocket } from 'node:tls';
 import { ServerCredentials } from '@grpc/grpc-js';
 import { detectTls, takeListeners } from '../env/real/tls-detection.ts';
+import { MEMBERSHIP_SERVER_NAME, serveMembershipCall } from './membership-call.ts';
 import { type RpcCertificate, RpcSecurity, verificationProblem } from './security.ts';
 
 /** With mutual TLS, the HTTP/2 server must also be passed to `admitClients`. */
@@ -25,6 +26,7 @@ function clientRejectionReason(socket: TLSSocket, security: RpcSecurity): string
     const code = String(socket.authorizationError);
     return `${certificate} ${verificationProblem(code) ?? `is invalid: ${code}`}`;
   }
+  if (!security.admitMember(socket)) return `${certificate} is not that of a member of the cluster`;
   return security.allowsCommonName(name) ? undefined : `${certificate} is not listed in security.cert-allowed-cn`;
 }
 
@@ -34,14 +36,17 @@ function clientRejectionReason(socket: TLSSocket, security: RpcSecurity): string
  * required, plain connections are admitted too. Returns a function that closes those.
  */
 export function admitClients(server: Http2SecureServer, security: RpcSecurity): (() => void) | undefined {
-  const refuse = (socket: TLSSocket, cause: string): void =>
-    security.reportTlsFailure({ direction: 'incoming', peer: socket.remoteAddress ?? 'unknown', cause });
+  const refuse = (socket: TLSSocket, cause: string, commonName?: string): void =>
+    security.reportTlsFailure({ direction: 'incoming', peer: socket.remoteAddress ?? 'unknown', cause, commonName });
   const admit = takeListeners(server, 'secureConnection');
   server.on('secureConnection', (socket: TLSSocket) => {
+    const { membership } = security;
+    if (membership !== undefined && socket.servername === MEMBERSHIP_SERVER_NAME)
+      return void serveMembershipCall(socket, membership);
     const cause = clientRejectionReason(socket, security);
     if (cause === undefined) admit(socket);
     else {
-      refuse(socket, cause);
+      refuse(socket, cause, socket.getPeerCertificate().subject?.CN?.toString());
       socket.destroy();
     }
   });

@@ -9,7 +9,7 @@ import { ResourceStack } from '../../base/index.ts';
 import { connect, connectToEmpty, median } from '../oltp/side-by-side.ts';
 import { prepare, run } from '../oltp/sysbench.ts';
 import { DATABASE, GoTpc } from '../tpcc/go-tpc.ts';
-import { CLUSTERS, type Deployment, openNodes, openSingle, targetOf } from './deployments.ts';
+import { CLUSTERS, type Deployment, openNodes, openSingle, REPLICAS, targetOf } from './deployments.ts';
 import { type Costs, type Counts, costsOf, countsOf, countsPer, total } from './process-costs.ts';
 
 /** go-tpc runs for a number of transactions, and gets this many for each second of a round. */
@@ -21,6 +21,8 @@ export interface CostOptions {
   readonly clusters: readonly string[];
   /** A built checkout whose three nodes take the place of the single server. */
   readonly baseline?: string | undefined;
+  /** Three nodes without TLS take the place of the single server. */
+  readonly isAgainstInsecure?: boolean | undefined;
   readonly threads: readonly number[];
   readonly warmUpSeconds: number;
   readonly seconds: number;
@@ -129,7 +131,9 @@ export async function benchCosts(options: CostOptions, report: (result: CostRepo
   const opened = new ResourceStack();
   try {
     const deployments = [
-      await (options.baseline === undefined ? openSingle(opened) : openNodes(opened, options.baseline)),
+      await (options.baseline === undefined && options.isAgainstInsecure !== true
+        ? openSingle(opened)
+        : openNodes(opened, options.baseline, REPLICAS, options.isAgainstInsecure !== true)),
     ];
     for (const name of options.clusters) {
       const open = CLUSTERS[name];

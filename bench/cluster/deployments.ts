@@ -39,18 +39,33 @@ export async function openSingle(opened: ResourceStack, checkout?: string): Prom
   return { name: 'one server', ports: [sqlPort], pids: new Map([['shoal', child.pid]]), storePorts: [statusPort] };
 }
 
-async function ignoreLoad({ pd }: NodeCluster): Promise<void> {
+async function ignoreLoad({ pd, pdDirectory }: NodeCluster): Promise<void> {
   for (const scheduler of ['leader-affinity', 'balance-hot-region'])
-    await capture(process.execPath, [PROGRAM, 'ctl', '--pd', `${pd.host}:${pd.port}`, 'scheduler', 'pause', scheduler]);
+    await capture(process.execPath, [
+      PROGRAM,
+      'ctl',
+      '--data-dir',
+      pdDirectory,
+      '--pd',
+      pd.address,
+      'scheduler',
+      'pause',
+      scheduler,
+    ]);
 }
 
 /** `checkout` is another built version of Shoal. */
-export async function openNodes(opened: ResourceStack, checkout?: string, count = REPLICAS): Promise<Deployment> {
-  const cluster = opened.add(await startNodes(count, { checkout }), (it) => it.stop());
+export async function openNodes(
+  opened: ResourceStack,
+  checkout?: string,
+  count = REPLICAS,
+  isSecure = true,
+): Promise<Deployment> {
+  const cluster = opened.add(await startNodes(count, { checkout, isSecure }), (it) => it.stop());
   await untilReplicated(cluster, REPLICAS);
   const { nodes } = cluster;
   return {
-    name: `${count} ${checkout === undefined ? 'nodes' : 'baseline nodes'}`,
+    name: `${count} ${checkout === undefined ? 'nodes' : 'baseline nodes'}${isSecure ? '' : ' without TLS'}`,
     scatterLeaders: () => ignoreLoad(cluster),
     ports: nodes.map(({ sqlPort }) => sqlPort),
     pids: new Map(nodes.map(({ name, process }) => [name, process?.child.pid])),

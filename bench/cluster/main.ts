@@ -5,6 +5,7 @@
  * Measures the CPU cost of a cluster, the cost of replication and the failover time, with all processes on this machine. `--profile` writes a CPU
  * profile of each cluster process to DIR. `costs` takes a list of thread counts, and its defaults are `--threads 8,64
  * --rows 100000`. With `--baseline CHECKOUT`, its ratios are relative to three nodes of another built version.
+ * With `--against-insecure`, they are relative to three nodes without TLS.
  */
 
 import { parseArgs } from 'node:util';
@@ -40,6 +41,7 @@ export async function runClusterBench(argv: readonly string[]): Promise<number> 
       regions: { type: 'string', default: '400' },
       only: { type: 'string', default: '' },
       baseline: { type: 'string' },
+      'against-insecure': { type: 'boolean', default: false },
       profile: { type: 'string' },
     },
   });
@@ -52,6 +54,7 @@ export async function runClusterBench(argv: readonly string[]): Promise<number> 
       {
         clusters: flags.clusters.split(','),
         baseline: flags.baseline,
+        isAgainstInsecure: flags['against-insecure'],
         threads: (given.threads ?? '8,64').split(',').map(Number),
         warmUpSeconds: Number(flags['warm-up']),
         seconds: Number(flags.seconds),

@@ -50,6 +50,7 @@ export async function assemble(description: ProcessDescription, process: Process
   try {
     const roles = await Promise.all(description.roles.map((name) => ROLES[name]()));
     if (description.peers.kind !== 'none') await (await import('./network.ts')).openNetwork(assembly, roles);
+    assembly.status.warnings = assembly.find('network')?.tlsStatus.warnings ?? [];
     const parts: OpenedRole[] = [];
     const shared: OpenedRole[] = [];
     for (const role of roles) {
@@ -59,6 +60,9 @@ export async function assemble(description: ProcessDescription, process: Process
       if (role === roles.at(-1)) shared.push(await openSharedPorts(assembly, parts));
       assembly.opened.add(part, (it) => it.handOver?.());
     }
+    const keeper = assembly.find('network')?.keeper;
+    await keeper?.announce();
+    if (keeper !== undefined) shared.push({ expelled: keeper.access.revoked });
     return combine([...parts, ...shared], opened);
   } catch (error) {
     await opened.close();

@@ -48,6 +48,8 @@ export interface Listeners {
 export interface MachinePeers {
   readonly isFirst: boolean;
   readonly isInCluster: boolean;
+  /** The data directory of the first node, whose credentials let the others join. */
+  readonly firstDirectory: string;
   /** The addresses of PD that the first node has found. They are empty on that node. */
   readonly endpoints: readonly string[];
 }

@@ -3,14 +3,13 @@
 import { assert } from '../../base/index.ts';
 import { openSecurity } from '../certificates/cluster-security.ts';
 import { checkExposure } from '../certificates/exposure.ts';
-import { parseAddress } from '../cluster-options.ts';
 import type { Assembly, Role } from './assembly.ts';
 import { RoleServer } from './role-server.ts';
 
 /** Provides 'network' and 'server'. The first role that needs the port makes it listen. */
 export async function openNetwork(assembly: Assembly, roles: readonly Role[]): Promise<void> {
   const { process, description, opened } = assembly;
-  const { env, config, log } = process;
+  const { env, log } = process;
   const { listeners, peers } = description;
   if (listeners.rpc !== undefined) {
     const server = assembly.provide('server', await RoleServer.open(process, description, opened));
@@ -19,10 +18,10 @@ export async function openNetwork(assembly: Assembly, roles: readonly Role[]): P
     return;
   }
   assert(peers.kind === 'pd', 'a node has a gRPC port');
-  const security = await openSecurity(env, config, log, opened);
-  const hosts = peers.endpoints.map((address) => parseAddress(address).host);
+  const { security, keeper } = await openSecurity(process, description, opened);
   assembly.provide('network', {
     links: { clock: env.clock, timers: env.timers, random: env.random, security, logger: log },
-    tlsStatus: checkExposure({ security, verb: 'connects to', hosts }, log),
+    tlsStatus: checkExposure(security, log),
+    keeper,
   });
 }

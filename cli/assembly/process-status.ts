@@ -25,6 +25,8 @@ export function reportOf({ metrics, ...source }: StatusSource): RoleReport {
 }
 
 export class ProcessStatus {
+  /** They are part of the response of `/health`. */
+  warnings: readonly string[] = [];
   readonly #address: Address;
   readonly #reports: RoleReport[] = [];
   #processMetrics: Metrics | undefined;
@@ -73,7 +75,8 @@ export class ProcessStatus {
   }
 
   /** Serves `source` from now on. The port closes before the rest of `opened`. Rejects if it is in use. */
-  async serve(source: StatusSource, opened: ResourceStack): Promise<StatusServer> {
+  async serve(given: StatusSource, opened: ResourceStack): Promise<StatusServer> {
+    const source = { ...given, warnings: this.warnings };
     this.#starting = undefined;
     this.#server?.setSource(source);
     this.#server ??= await startStatusServer(this.#address, source);

@@ -4,12 +4,14 @@
  */
 
 import { type Address, defined, ResourceStack } from '../../base/index.ts';
-import { GrpcServer, IdentityGuard, type RpcSecurity, StallProbe } from '../../base/rpc/index.ts';
+import { GrpcServer, IdentityGuard, StallProbe } from '../../base/rpc/index.ts';
 import type { ReportProviders } from '../../dashboard/index.ts';
+import type { ReplicatedPd } from '../../pd/rpc/index.ts';
 import type { FailureDetector } from '../../raft/index.ts';
 import type { StoreNode } from '../../tikv-lite/index.ts';
 import { INTERNAL_METHODS } from '../../tikv-lite/server/index.ts';
-import { openSecurity } from '../certificates/cluster-security.ts';
+import type { AccessKeeper } from '../access/access-keeper.ts';
+import { openSecurity, type ProcessSecurity } from '../certificates/cluster-security.ts';
 import { checkExposure, type TlsStatus } from '../certificates/exposure.ts';
 import type { ClientOptions } from '../cluster-clients.ts';
 import { addressText, parseAddress } from '../cluster-options.ts';
@@ -37,11 +39,14 @@ export class RoleServer {
   readonly process: ProcessContext;
   readonly links: ClientOptions;
   readonly tlsStatus: TlsStatus;
+  readonly keeper: AccessKeeper | undefined;
   readonly grpc: GrpcServer;
   readonly failureDetector: FailureDetector<string>;
   /** Calls for another cluster or another store are refused once these are set. */
   cluster: { readonly clusterId: bigint | undefined } | undefined;
   store: StoreNode | undefined;
+  /** The PD member that was opened last. It may have closed. */
+  pdMember: ReplicatedPd | undefined;
   readonly #description: ProcessDescription;
   readonly #advertisedAddress: string;
   readonly #guard: IdentityGuard;
@@ -50,7 +55,7 @@ export class RoleServer {
   /** Set once the port listens. */
   #behindPort: ResourceStack | undefined;
 
-  private constructor(process: ProcessContext, description: ProcessDescription, security: RpcSecurity | undefined) {
+  private constructor(process: ProcessContext, description: ProcessDescription, { security, keeper }: ProcessSecurity) {
     const { env, log: logger } = process;
     const { address, advertisedAddress, isTikvOnly } = defined(
       description.listeners.rpc,
@@ -61,8 +66,9 @@ export class RoleServer {
     this.#description = description;
     this.#advertisedAddress = advertisedAddress;
     this.#address = parseAddress(address);
-    const hosts = [this.#address.host];
-    this.tlsStatus = checkExposure({ security, verb: 'listens on', hosts }, logger);
+    this.tlsStatus = checkExposure(security, logger);
+    this.keeper = keeper;
+    keeper?.watch(this);
     this.#guard = new IdentityGuard({
       own: () => ({ clusterId: this.cluster?.clusterId, storeId: this.store?.storeId }),
       isRequired: (path) => INTERNAL_METHODS.has(path) && this.store?.store.features.has('cluster-id-headers') === true,
@@ -86,7 +92,7 @@ export class RoleServer {
     description: ProcessDescription,
     opened: ResourceStack,
   ): Promise<RoleServer> {
-    return new RoleServer(process, description, await openSecurity(process.env, process.config, process.log, opened));
+    return new RoleServer(process, description, await openSecurity(process, description, opened));
   }
 
   /** The address that other processes connect to. If the configured port is 0, it is known only after `listen`. */

@@ -6,6 +6,7 @@ import type { BinlogNode } from '../../binlog/index.ts';
 import type { GrpcPdClient, GrpcPdClientOptions } from '../../pd/rpc/index.ts';
 import type { MySqlServer } from '../../sql/index.ts';
 import type { ChangeFeed, ClusterView, LockedDirectory, Storage, StoreNode } from '../../tikv-lite/index.ts';
+import type { AccessKeeper } from '../access/access-keeper.ts';
 import type { TlsStatus } from '../certificates/exposure.ts';
 import type { ClientOptions } from '../cluster-clients.ts';
 import type { NodeRecord } from '../data-directory/node-record.ts';
@@ -15,7 +16,7 @@ import type { RoleServer } from './role-server.ts';
 
 export interface Services {
   /** From `assemble`, in a process with peers. */
-  network: { readonly links: ClientOptions; readonly tlsStatus: TlsStatus };
+  network: { readonly links: ClientOptions; readonly tlsStatus: TlsStatus; readonly keeper: AccessKeeper | undefined };
   /** From `assemble`, in a process with a gRPC port. */
   server: RoleServer;
   /** From 'pd' or 'node-pd'. It replaces the addresses in `ProcessDescription.peers`. */

@@ -1,4 +1,4 @@
-/** Loads the certificates for mutual TLS, reloads them when their files change, and logs TLS failures. */
+/** Opens the mutual TLS of a process, and logs its failures. The user's own certificates are reloaded when their files change. */
 
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { createSecureContext } from 'node:tls';
@@ -7,11 +7,15 @@ import {
   type Env,
   type Logger,
   messageOf,
+  type PeriodicTask,
   type ResourceStack,
   tryOr,
   validityProblem,
 } from '../../base/index.ts';
 import { type RpcCertificates, RpcSecurity, type TlsFailure } from '../../base/rpc/index.ts';
+import { AccessKeeper } from '../access/access-keeper.ts';
+import type { ProcessDescription } from '../assembly/description.ts';
+import type { ProcessContext } from '../assembly/process.ts';
 import type { Config } from '../config.ts';
 import { startReloading } from './reloading.ts';
 import { isTrusted } from './trust.ts';
@@ -51,7 +55,7 @@ async function readCertificates({ disk, clock }: Env, settings: Settings): Promi
   return { ca, cert, key };
 }
 
-/** Returns undefined if TLS is off. Throws ConfigError if the certificates cannot be used. */
+/** Returns undefined unless the user has given certificates. Throws ConfigError if the certificates cannot be used. */
 export async function readSecurity(
   env: Env,
   { security: settings }: Config,
@@ -82,15 +86,30 @@ function failureLogger({ clock }: Env, log: Logger): (failure: TlsFailure) => vo
   };
 }
 
-/** Like `readSecurity`, for a server process: until `opened` is closed, changed files are reloaded. */
+export interface ProcessSecurity {
+  /** Undefined for `--insecure`. */
+  readonly security: RpcSecurity | undefined;
+  /** Undefined with the user's own certificates too. */
+  readonly keeper: AccessKeeper | undefined;
+}
+
+/** Keeps the certificates current until `opened` is closed. It may wait for a member to join through. Throws ConfigError. */
 export async function openSecurity(
-  env: Env,
-  config: Config,
-  log: Logger,
+  { env, config, log }: Pick<ProcessContext, 'env' | 'config' | 'log'>,
+  description: ProcessDescription,
   opened: ResourceStack,
-): Promise<RpcSecurity | undefined> {
-  const security = await readSecurity(env, config, failureLogger(env, log));
-  if (security === undefined) return undefined;
+): Promise<ProcessSecurity> {
+  const onFailure = failureLogger(env, log);
+  const security = await readSecurity(env, config, onFailure);
+  if (security !== undefined) {
+    opened.add(reloadWhenChanged(env, config, log, security));
+    return { security, keeper: undefined };
+  }
+  const keeper = await AccessKeeper.open(env, description, log, onFailure);
+  return { security: keeper?.access.security, keeper: keeper && opened.add(keeper) };
+}
+
+function reloadWhenChanged(env: Env, config: Config, log: Logger, security: RpcSecurity): PeriodicTask {
   const reload = async (): Promise<Uint8Array | undefined> => {
     const found = await readCertificates(env, config.security);
     const parts = ['ca', 'cert', 'key'] as const;
@@ -106,10 +125,7 @@ export async function openSecurity(
     security.replace(found);
     return found.cert;
   };
-  opened.add(
-    startReloading(env.timers, log, reload, (hasFailed) => {
-      security.hasReloadFailed = hasFailed;
-    }),
-  );
-  return security;
+  return startReloading(env.timers, log, reload, (hasFailed) => {
+    security.hasReloadFailed = hasFailed;
+  });
 }

@@ -1,8 +1,6 @@
-/** Warns about cluster traffic that leaves the machine without mutual TLS. */
-
 import type { Logger } from '../../base/index.ts';
 
-const REMEDY = 'Create certificates with `shoal cert`, and pass them with --ca, --cert and --key.';
+const REMEDY = 'docs/operate/security.md explains how to secure a running cluster.';
 const STAGED_REMEDY = 'Continue the rolling restarts until every process has --tls-mode require.';
 
 export function isLoopback(host: string): boolean {
@@ -15,19 +13,15 @@ export interface TlsStatus {
   readonly warnings: readonly string[];
 }
 
-export interface NetworkExposure {
-  readonly security: { readonly isRequired: boolean } | undefined;
-  /** A gateway has no gRPC port, so what counts for it is where it connects to. */
-  readonly verb: 'listens on' | 'connects to';
-  readonly hosts: readonly string[];
+/** `subject` names the processes. `isStaged` means that they have certificates, but still accept plain connections. */
+export function insecurityWarning(subject: string, isStaged: boolean): string {
+  return `${subject} insecure: without TLS, anyone who can reach the cluster's ports can read and change all data. ${isStaged ? STAGED_REMEDY : REMEDY}`;
 }
 
-/** Logs a warning if a host is beyond loopback and TLS is not required. */
-export function checkExposure({ security, verb, hosts }: NetworkExposure, log: Logger): TlsStatus {
-  const hasTls = security?.isRequired === true;
-  const host = hosts.find((it) => !isLoopback(it));
-  if (hasTls || host === undefined) return { mutualTls: hasTls, warnings: [] };
-  const warning = `This process ${verb} ${host} without TLS: anyone who can reach the cluster's ports can read and change all data. ${security === undefined ? REMEDY : STAGED_REMEDY}`;
+/** Logs a warning unless TLS is required. */
+export function checkExposure(security: { readonly isRequired: boolean } | undefined, log: Logger): TlsStatus {
+  if (security?.isRequired === true) return { mutualTls: true, warnings: [] };
+  const warning = insecurityWarning('This process is', security !== undefined);
   log.warn(warning);
   return { mutualTls: false, warnings: [warning] };
 }

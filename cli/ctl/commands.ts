@@ -1,14 +1,21 @@
 /** Defines the subcommands of `shoal ctl`. Each one is a single request to PD, which `pd-request.ts` sends. */
 
-import { type Command, Option } from 'commander';
+import { type Command, InvalidArgumentError, Option } from 'commander';
 import { type AdminOperator, type AdminRequest, REGION_FAULTS } from '../../pd/index.ts';
 import { integerParser } from '../config-flags.ts';
 import { addRuleCommands } from './rules.ts';
+
+/** A request about the list of members, which does not need PD. */
+export type AccessRequest =
+  | { readonly kind: 'token'; readonly ttlMs: number }
+  | { readonly kind: 'access' }
+  | { readonly kind: 'revoke'; readonly member: string };
 
 /** A request to PD. `members` is separate because any PD member can serve it, not only the leader, and `check` because the stores do. */
 export type CtlRequest =
   | AdminRequest
   | { readonly kind: 'members' }
+  | AccessRequest
   /** An empty `storeIds` selects the unreachable stores that block a region. */
   | { readonly kind: 'guided-recovery'; readonly storeIds: readonly number[]; readonly isAgreed: boolean }
   | { readonly kind: 'remove-node'; readonly address: string }
@@ -20,6 +27,8 @@ export type CtlRequest =
 type SendRequest = (question: CtlRequest) => Promise<void>;
 
 const DEFAULT_LIMIT = 1000;
+const UNIT_SECONDS: Readonly<Record<string, number>> = { s: 1, m: 60, h: 3600, d: 86_400 };
+const MAX_TOKEN_SECONDS = 30 * 86_400;
 
 const parseId = integerParser(/^[1-9]\d{0,14}$/, 'a positive integer');
 
@@ -77,6 +86,7 @@ export function addCtlCommands(ctl: Command, ask: SendRequest): void {
     .command('remove <address>')
     .description('remove its PD member and binlog node, and move its replicas away; the node then exits')
     .action((address: string) => ask({ kind: 'remove-node', address }));
+  addAccessCommands(ctl, ask);
   addStoreCommands(ctl, ask);
   define(ctl, 'columnar-nodes', 'list the columnar nodes in shard order', { kind: 'columnar-nodes' });
   ctl
@@ -113,6 +123,32 @@ export function addCtlCommands(ctl: Command, ask: SendRequest): void {
     .description('explain the scheduling of a region or store, and which rule or limit blocks it');
   why.command('region <id>').action((text: string) => ask({ kind: 'why-region', regionId: parseId(text) }));
   why.command('store <id>').action((text: string) => ask({ kind: 'why-store', storeId: parseId(text) }));
+}
+
+function parseTokenLifetime(text: string): number {
+  const [, count, unit = ''] = /^([1-9]\d{0,6})([smhd])$/.exec(text) ?? [];
+  const seconds = Number(count) * (UNIT_SECONDS[unit] ?? Number.NaN);
+  if (seconds <= MAX_TOKEN_SECONDS) return seconds * 1000;
+  throw new InvalidArgumentError('Expected a duration of at most 30d, such as 90s, 10m or 2h.');
+}
+
+function addAccessCommands(ctl: Command, ask: SendRequest): void {
+  ctl
+    .command('token')
+    .description('print a token with which nodes and other processes can join the cluster')
+    .addOption(
+      new Option('--ttl <duration>', 'how long it is valid')
+        .argParser(parseTokenLifetime)
+        .default(parseTokenLifetime('1h'), '1h'),
+    )
+    .action(({ ttl }: { ttl: number }) => ask({ kind: 'token', ttlMs: ttl }));
+  ctl
+    .command('access')
+    .description('list the processes that may connect to the cluster ports, or revoke one')
+    .action(() => ask({ kind: 'access' }))
+    .command('revoke <member>')
+    .description('permanently lock out the process with this id or address, and void all tokens')
+    .action((member: string) => ask({ kind: 'revoke', member }));
 }
 
 function addStoreCommands(ctl: Command, ask: SendRequest): void {

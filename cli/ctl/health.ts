@@ -5,8 +5,10 @@ import { recoverWith } from '../../base/index.ts';
 import { groupByNode, LastKnownValue, memberProblems, PdObserver } from '../../dashboard/index.ts';
 import { type Health, healthOf, problem } from '../../pd/index.ts';
 import { TikvPdApi } from '../../pd/rpc/index.ts';
+import type { MemberReport } from '../../sql/index.ts';
 import { areTikv, clusterViewOf, openClusterStorage, tikvClusterViewOf } from '../../tikv-lite/index.ts';
 import { GrpcStoreClient } from '../../tikv-lite/server/index.ts';
+import { insecurityWarning } from '../certificates/exposure.ts';
 import {
   type MemberClients,
   MemberReportCollector,
@@ -17,8 +19,21 @@ import {
 /** How long to wait for a list of processes. That of the binlog nodes is in the KV store. */
 const MEMBER_LIST_TIMEOUT_MS = 5000;
 
+/** A warning is about a choice of the administrator, so it does not change the state. */
+export interface CtlHealth extends Health {
+  readonly warnings?: readonly string[];
+}
+
+function insecurityWarnings(reports: readonly MemberReport[]): readonly string[] {
+  const open = reports.filter(({ config }) => !['require', undefined].includes(config['security.tls-mode']));
+  const addresses = [...new Set(open.filter(({ type }) => type !== 'tidb').map(({ instance }) => instance))].sort();
+  return addresses.length === 0
+    ? []
+    : [insecurityWarning(`${addresses.join(', ')} ${addresses.length > 1 ? 'are' : 'is'}`, true)];
+}
+
 /** Requests to a cluster that is down go on after this has returned, so the process must exit. */
-export async function clusterHealth(access: Omit<MemberClients, 'storage'>): Promise<Health> {
+export async function clusterHealth(access: Omit<MemberClients, 'storage'>): Promise<CtlHealth> {
   const { pd, clock, timers, security } = access;
   // If PD cannot list the stores, the observer reports why.
   const isTikv = await pd.getAllStores().then(
@@ -42,10 +57,14 @@ export async function clusterHealth(access: Omit<MemberClients, 'storage'>): Pro
     found.push(
       problem('status-incomplete', `Not all processes can be listed: ${storage.outageCause() ?? error.message}`),
     );
-  return healthOf(groupByNode(await observer.addTikvProblems(found), reports));
+  const health = healthOf(groupByNode(await observer.addTikvProblems(found), reports));
+  const staged = insecurityWarnings(reports);
+  const warnings =
+    staged.length > 0 || security?.outgoing !== undefined ? staged : [insecurityWarning('The cluster is', false)];
+  return warnings.length === 0 ? health : { ...health, warnings };
 }
 
-export function healthText({ state, problems }: Health): string {
+export function healthText({ state, problems, warnings = [] }: CtlHealth): string {
   const lines = problems.map(({ condition, message, remedy }) => `\n${condition}: ${message}\n  ${remedy}\n`);
-  return `The cluster is ${state}.\n${lines.join('')}`;
+  return `The cluster is ${state}.\n${lines.join('')}${warnings.map((text) => `\nwarning: ${text}\n`).join('')}`;
 }

@@ -1,20 +1,20 @@
 /** Sends one `shoal ctl` request to PD and prints the response as a table or as JSON. */
 
-import { ConfigError, realEnv, withResource, withTimeout } from '../../base/index.ts';
+import { ConfigError, withResource, withTimeout } from '../../base/index.ts';
 import { rpcErrorOf } from '../../base/rpc/index.ts';
 import { type Health, healthOf, problem, type RuleGroupJson } from '../../pd/index.ts';
 import { GrpcPdClient, membersAt } from '../../pd/rpc/index.ts';
 import { withColumnarNodeList } from '../../sql/index.ts';
 import { areTikv } from '../../tikv-lite/index.ts';
-import { readSecurity } from '../certificates/cluster-security.ts';
 import { type ClientOptions, commandClientOptions, withStorage } from '../cluster-clients.ts';
-import { pdEndpoints } from '../cluster-options.ts';
 import type { Config } from '../config.ts';
 import { expectedBinlogNodes } from '../roles/binlog-members.ts';
 import { tableText } from '../shell/table-text.ts';
+import { executeAccessRequest, revokeAccess } from './access.ts';
 import { checkBinlogs, rebuildBinlogs } from './binlog.ts';
 import { checkReplicas } from './check-replicas.ts';
-import type { CtlRequest } from './commands.ts';
+import type { AccessRequest, CtlRequest } from './commands.ts';
+import { findConnection } from './connection.ts';
 import { clusterHealth, healthText } from './health.ts';
 import { removeNode, removePdMember } from './nodes.ts';
 import { recover } from './recover.ts';
@@ -28,13 +28,29 @@ interface PdConnectOptions extends ClientOptions {
 }
 
 /** Rejects with ConfigError if PD is unreachable, or with PdError. */
-export async function runCtlRequest(config: Config, question: CtlRequest, isJson: boolean): Promise<void> {
-  const place = { endpoints: pdEndpoints(config), ...commandClientOptions(await readSecurity(realEnv, config)) };
+export async function runCtlRequest(
+  config: Config,
+  question: CtlRequest,
+  flags: { readonly json?: boolean; readonly dataDir?: string },
+): Promise<void> {
+  const isJson = flags.json === true;
+  const connection = await findConnection(config, flags.dataDir !== undefined);
+  const { endpoints, security, access } = connection;
+  const place = { endpoints, ...commandClientOptions(security) };
+  const print = (answer: unknown): void =>
+    void process.stdout.write(isJson ? `${JSON.stringify(answer)}\n` : textOf(answer));
   if (question.kind === 'health') return printHealth(place, isJson);
   if (question.kind === 'guided-recovery') return withPd(place, (pd) => recover(pd, { ...question, isJson }));
+  if (question.kind === 'token' || question.kind === 'access' || question.kind === 'revoke')
+    return print(await executeAccessRequest(connection, question));
   const answer = question.kind === 'members' ? await members(place) : await executeCtlRequest(place, question);
-  if (isJson) process.stdout.write(`${JSON.stringify(answer)}\n`);
-  else process.stdout.write(textOf(question.kind === 'rules' ? ruleRows(answer as readonly RuleGroupJson[]) : answer));
+  if (question.kind === 'remove-columnar-node' && access !== undefined)
+    await revokeAccess(
+      access,
+      endpoints,
+      (_, { role, address }) => role === 'columnar' && address === question.address,
+    );
+  print(question.kind === 'rules' && !isJson ? ruleRows(answer as readonly RuleGroupJson[]) : answer);
 }
 
 /** Ends the process, because requests to a cluster that is down would keep retrying. */
@@ -51,7 +67,7 @@ async function printHealth(place: PdConnectOptions, isJson: boolean): Promise<ne
 
 function executeCtlRequest(
   place: PdConnectOptions,
-  question: Exclude<CtlRequest, { kind: 'members' | 'guided-recovery' }>,
+  question: Exclude<CtlRequest, { kind: 'members' | 'guided-recovery' } | AccessRequest>,
 ): Promise<unknown> {
   return withPd(place, async (pd) => {
     const access = { ...place, pd };
@@ -114,13 +130,16 @@ async function members(options: PdConnectOptions, timeoutMs = CONNECT_LIMIT_MS):
 function unreachableError(endpoints: readonly string[], failures: readonly string[]): ConfigError {
   const tlsFailure = failures.find((message) => message.includes('TLS'));
   if (tlsFailure !== undefined) return new ConfigError(`cannot connect to PD: ${tlsFailure}`);
-  return new ConfigError(`cannot reach PD at ${endpoints.join(', ')}; use --pd to give its address`);
+  return new ConfigError(
+    `cannot reach PD at ${endpoints.join(', ')}; use --pd to give its address, or --data-dir for the directory of a member`,
+  );
 }
 
 /* ------------------------------------------------------------------ text output */
 
 function textOf(answer: unknown): string {
   if (answer === null) return 'Accepted.\n';
+  if (typeof answer === 'string') return `${answer}\n`;
   if (!Array.isArray(answer)) {
     const rows = Object.entries(answer as object).map(([name, value]) => [name, cellText(value)]);
     return tableText({ names: ['name', 'value'], isNumber: [false, false], rows });

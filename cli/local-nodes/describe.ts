@@ -8,7 +8,7 @@ import type { LocalNodePlan } from './plan.ts';
 
 /** `endpoints` are the addresses of PD. They are empty for the first node, which finds them. */
 export function describeLocalNode(plan: LocalNodePlan, endpoints: readonly string[]): ProcessDescription {
-  const { config, layout, isFirst, isInCluster, sharesPort, hasOwnPort, keyDirectory } = plan;
+  const { config, layout, isFirst, firstDirectory, isInCluster, sharesPort, hasOwnPort, keyDirectory } = plan;
   const node = describeProcess('start', config, layout);
   const advertisedPort = isFirst || hasOwnPort ? undefined : parseAddress(nodeAddress(config)).port;
   return {
@@ -16,7 +16,7 @@ export function describeLocalNode(plan: LocalNodePlan, endpoints: readonly strin
     roles: node.roles.flatMap((role) => (role === 'store' ? [role, 'supervisor-link'] : [role])),
     directories: { ...node.directories, keys: keyDirectory },
     listeners: { ...node.listeners, mysql: { isShared: sharesPort, hasOwnPort, advertisedPort } },
-    peers: { kind: 'nodes', join: config.node.join, machine: { isFirst, isInCluster, endpoints } },
+    peers: { kind: 'nodes', join: config.node.join, machine: { isFirst, firstDirectory, isInCluster, endpoints } },
   };
 }
 

@@ -2,6 +2,7 @@
 
 import { realEnv, withResource } from '../../base/index.ts';
 import { GrpcPdClient } from '../../pd/rpc/index.ts';
+import { openClientAccess } from '../access/client-access.ts';
 import { readSecurity } from '../certificates/cluster-security.ts';
 import { commandClientOptions } from '../cluster-clients.ts';
 import type { Config } from '../config.ts';
@@ -11,6 +12,9 @@ export async function withPd<T>(
   endpoints: readonly string[],
   use: (pd: GrpcPdClient) => Promise<T>,
 ): Promise<T> {
-  const options = commandClientOptions(await readSecurity(realEnv, config));
+  const options = commandClientOptions(
+    (await readSecurity(realEnv, config)) ??
+      (await openClientAccess(realEnv, config, config.server['data-dir']))?.security,
+  );
   return withResource(await GrpcPdClient.connect({ ...options, endpoints }), use);
 }

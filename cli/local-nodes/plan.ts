@@ -15,6 +15,7 @@ export interface LocalNodePlan {
   readonly layout: Layout;
   /** Only the first node may run a PD member and the binlog, so that a machine has one vote. */
   readonly isFirst: boolean;
+  readonly firstDirectory: string;
   readonly isInCluster: boolean;
   readonly sharesPort: boolean;
   /** Otherwise, the node serves only the connections that the supervisor hands over. */
@@ -105,6 +106,7 @@ export function planLocalNodes(
       config,
       layout,
       isFirst,
+      firstDirectory: serverLayout.directory,
       isInCluster,
       sharesPort,
       hasOwnPort,

@@ -9,6 +9,7 @@ import { resolve } from 'node:path';
 import {
   type Address,
   ConfigError,
+  defined,
   listenOnSocket,
   ResourceStack,
   realEnv,
@@ -16,6 +17,7 @@ import {
   withResource,
 } from '../../base/index.ts';
 import { listFileNames, refuseForeignDirectory, refuseNodeDirectory } from '../../tikv-lite/index.ts';
+import { planEnrollment } from '../access/enrollment.ts';
 import { readSecurity } from '../certificates/cluster-security.ts';
 import { lockDirectory, parseAddress } from '../cluster-options.ts';
 import type { Config } from '../config.ts';
@@ -24,6 +26,7 @@ import { readInitScript } from '../init-script.ts';
 import { joinsAnotherNode } from '../node/settings.ts';
 import { HOST, PORT_RANGE_SIZE } from '../playground/layout.ts';
 import { resolveSecureFilePriv } from '../secure-folder.ts';
+import { describeLocalNode } from './describe.ts';
 import type { LocalNodePlan } from './plan.ts';
 import { roleStatusPorts } from './role-status-ports.ts';
 
@@ -102,7 +105,8 @@ export async function checkStart({ config, layout, topology, plans, drainPlans }
   await checkDirectory(layout, topology);
   await requireFreePorts([...storePorts(config, plans), ...clientPorts(config, plans, topology)]);
   await requireFreePorts(storePorts(config, drainPlans));
-  await readSecurity(realEnv, config);
+  if ((await readSecurity(realEnv, config)) === undefined)
+    await planEnrollment(realEnv, describeLocalNode(defined(plans[0], 'a server has a node'), []));
   if (init !== '' && !joinsAnotherNode(config)) readInitScript(init);
   // The following paths may be inside the directory.
   await realEnv.disk.makeDirectory(layout.directory);

@@ -39,15 +39,17 @@ export async function localMemberReport(
 }
 
 /**
- * Flattens the configuration into keys such as `store.range-cache-mb`. It contains no secrets, only the paths of key
- * files.
+ * Flattens the configuration into keys such as `store.range-cache-mb`. The join token, which is its only secret, is
+ * left out.
  */
 function flattenConfig(config: Config, tables: readonly (keyof Config)[]): Readonly<Record<string, string>> {
   const entries = tables.flatMap((table) =>
-    Object.entries(config[table]).map(([key, value]): [string, string] => [
-      `${table}.${key}`,
-      typeof value === 'object' ? JSON.stringify(value) : String(value),
-    ]),
+    Object.entries(config[table])
+      .filter(([key]) => `${table}.${key}` !== 'security.token')
+      .map(([key, value]): [string, string] => [
+        `${table}.${key}`,
+        typeof value === 'object' ? JSON.stringify(value) : String(value),
+      ]),
   );
   return Object.fromEntries(entries);
 }

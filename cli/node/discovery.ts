@@ -36,16 +36,23 @@ function joinFailure({ message }: RpcError): string {
 
 export class Discovery {
   readonly #grpc: GrpcServer;
+  readonly #keeper: RoleServer['keeper'];
   readonly #rpcOptions: RoleServer['links'];
   readonly #admitRequest: nodepb.AdmitRequest;
   #waitReason = '';
 
   /** `token` is unique to this process. */
   constructor(
-    { grpc, links, advertisedAddress: reachedAt }: Pick<RoleServer, 'grpc' | 'links' | 'advertisedAddress'>,
+    {
+      grpc,
+      links,
+      keeper,
+      advertisedAddress: reachedAt,
+    }: Pick<RoleServer, 'grpc' | 'links' | 'advertisedAddress'> & Partial<Pick<RoleServer, 'keeper'>>,
     token: string,
   ) {
     this.#grpc = grpc;
+    this.#keeper = keeper;
     this.#rpcOptions = links;
     this.#admitRequest = { address: reachedAt, token };
     grpc.add(nodepb.NodeDefinition, { identify: () => ({ token, waitsFor: this.#waitReason }) });
@@ -155,10 +162,10 @@ export class Discovery {
   /** Detects a first node that has lost its directory, by the calls that the rest of its cluster keeps making. */
   async #refuseIfDirectoryLost(): Promise<void> {
     await pause(this.#rpcOptions.timers, PEER_RECONNECT_WAIT_MS);
-    const caller = this.#grpc.guard?.expectedBy;
+    const caller = this.#grpc.guard?.expectedBy ?? this.#keeper?.access.foreignMember;
     if (caller === undefined) return;
     throw new ConfigError(
-      `the data directory is empty, but a running cluster (${caller}) expects one of its nodes at ${this.#admitRequest.address}. Correct --data-dir, or replace the lost node by adding --join with the address of another node`,
+      `the data directory is empty, but a running cluster (${caller}) expects one of its nodes at ${this.#admitRequest.address}. Correct --data-dir, or replace the lost node by adding a token, and --join with the address of another node`,
     );
   }
 }

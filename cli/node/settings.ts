@@ -5,7 +5,14 @@ import { parseAddress } from '../cluster-options.ts';
 import type { Config } from '../config.ts';
 
 /** A single server ignores the keys of these flags in a file that it shares with a cluster, but refuses the flags. */
-const NODE_FLAGS = { ca: '--ca', labels: '--labels', pdMembers: '--pd-members', certAllowedCn: '--cert-allowed-cn' };
+const NODE_FLAGS = {
+  token: '--token',
+  tokenFile: '--token-file',
+  ca: '--ca',
+  labels: '--labels',
+  pdMembers: '--pd-members',
+  certAllowedCn: '--cert-allowed-cn',
+};
 const MAX_PORT = 65_535;
 
 export function isWildcard(host: string): boolean {

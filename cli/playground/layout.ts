@@ -42,6 +42,7 @@ export interface PlannedProcess {
   readonly tikv?: TikvNode;
 }
 
+export const DEFAULT_PLAYGROUND_DIRECTORY = 'shoal-playground';
 export const HOST = '127.0.0.1';
 /** The number of ports that a playground may use, starting at its base port. */
 export const PORT_RANGE_SIZE = 100;

@@ -5,13 +5,21 @@
 
 import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { ConfigError, realEnv, withResolvers } from '../../base/index.ts';
+import { ConfigError, defined, realEnv, withResolvers } from '../../base/index.ts';
 import type { Config } from '../config.ts';
 import { withSharedBudget } from '../memory-settings.ts';
 import { readRootPassword, rootPasswordPath } from '../root-password.ts';
 import { printReady, untilStopped } from '../run-process.ts';
 import { Supervisor } from '../supervisor/supervisor.ts';
-import { certificatesIn, playgroundTlsFlags, prepareCertificates } from './certificates.ts';
+import {
+  certificatesIn,
+  chooseSecurity,
+  type PlaygroundSecurity,
+  playgroundTlsFlags,
+  prepareCertificates,
+  prepareJoinSecret,
+  securityFlags,
+} from './certificates.ts';
 import { type ChildFlags, childPlanOf, untilReady } from './children.ts';
 import {
   HOST,
@@ -38,6 +46,7 @@ export interface PlaygroundFlags extends ChildFlags {
   readonly columnar?: number;
   readonly labels?: string;
   readonly tls?: boolean;
+  readonly insecure?: boolean;
   /** The folder with TiKV's programs, or true if they are in the PATH. */
   readonly tikv?: string | true;
   readonly dataDir: string;
@@ -93,7 +102,10 @@ function usesCombinedNodes(flags: Partial<PlaygroundFlags>, directory: string): 
   return true;
 }
 
-function planPlayground({ dataDir, basePort, ...flags }: PlaygroundFlags): readonly PlannedProcess[] {
+function planPlayground(
+  { dataDir, basePort, ...flags }: PlaygroundFlags,
+  security: PlaygroundSecurity,
+): readonly PlannedProcess[] {
   if (basePort === 0 || basePort + PORT_RANGE_SIZE - 1 > MAX_PORT) {
     throw new ConfigError(
       `--base-port ${basePort}: a playground needs ${PORT_RANGE_SIZE} consecutive ports between 1 and ${MAX_PORT}`,
@@ -115,7 +127,7 @@ function planPlayground({ dataDir, basePort, ...flags }: PlaygroundFlags): reado
     directory: dataDir,
     basePort,
     labels: flags.labels,
-    tlsFlags: flags.tls === true ? playgroundTlsFlags(dataDir, 'node') : [],
+    tlsFlags: securityFlags(dataDir, security),
     formerPdCount: previousProcessCount(dataDir, 'pd'),
   });
 }
@@ -135,7 +147,8 @@ function checkStorage({ dataDir, tikv, pd }: PlaygroundFlags): void {
 /** Replaces the PD members and the stores by TiKV's. A PD member's status port becomes its peer port. */
 function planProcessesOnTikv(
   planned: readonly PlannedProcess[],
-  { dataDir, tikv, tls }: PlaygroundFlags,
+  { dataDir, tikv }: PlaygroundFlags,
+  security: PlaygroundSecurity,
 ): readonly PlannedProcess[] {
   const placesOf = (wanted: PlaygroundRole): readonly NodePlacement[] =>
     planned
@@ -146,7 +159,7 @@ function planProcessesOnTikv(
     directory: dataDir,
     pd: placesOf('pd'),
     stores: placesOf('store'),
-    certificates: tls === true ? certificatesIn(dataDir) : undefined,
+    certificates: security === 'files' ? certificatesIn(dataDir) : undefined,
   });
   return planned.map((one) => {
     const node = nodes.find(({ name }) => name === one.name);
@@ -165,7 +178,8 @@ function printMessage(text: string): void {
 
 async function printStartupSummary(
   parts: readonly StartedProcess[],
-  { dataDir, json, tls, tikv }: PlaygroundFlags,
+  { dataDir, json, tikv }: PlaygroundFlags,
+  security: PlaygroundSecurity,
 ): Promise<void> {
   if (json === true) {
     const lines = parts.map(({ plan: { role, name, port, statusPort, directory }, pid }) => ({
@@ -191,7 +205,8 @@ async function printStartupSummary(
     rows.push(`On ${plan.name}, root's password is in ${rootPasswordPath(plan.directory)}: shoal shell ${flags}\n`);
   }
   if (tikv !== undefined) rows.push('TiKV and PD write their logs to their own directories.\n');
-  if (tls === true)
+  if (security === 'secret') rows.push(`Inspect it with: shoal ctl --data-dir ${dataDir} health\n`);
+  if (security === 'files')
     rows.push(`Mutual TLS is on. \`shoal ctl\` needs: ${playgroundTlsFlags(dataDir, 'client').join(' ')}\n`);
   process.stdout.write(`The cluster is ready; its data is in ${dataDir}/\n${rows.join('')}Press Ctrl+C to stop it.\n`);
 }
@@ -228,11 +243,13 @@ function reportExit(ended: PlannedProcess, ending: string, wasReady: boolean): v
 /** Runs until it is stopped or every process has exited. Rejects with ConfigError if the flags are invalid. */
 export async function runPlayground(flags: PlaygroundFlags, config: Config): Promise<void> {
   checkStorage(flags);
-  const own = withSharedBudget(planPlayground(flags), config, realEnv.host, printMessage);
-  const planned = flags.tikv === undefined ? own : planProcessesOnTikv(own, flags);
+  const security = chooseSecurity(flags, config);
+  const own = withSharedBudget(planPlayground(flags, security), config, realEnv.host, printMessage);
+  const planned = flags.tikv === undefined ? own : planProcessesOnTikv(own, flags, security);
   await checkTikvNodes(planned.flatMap(({ tikv }) => tikv ?? []));
   mkdirSync(flags.dataDir, { recursive: true });
-  if (flags.tls === true) await prepareCertificates(flags.dataDir);
+  if (security === 'files') await prepareCertificates(flags.dataDir);
+  if (security === 'secret') await prepareJoinSecret(flags.dataDir, defined(planned[0], 'a playground has PD'), config);
   let isReady = false;
   const exited = withResolvers<false>();
   const supervisor = new Supervisor();
@@ -254,7 +271,7 @@ export async function runPlayground(flags: PlaygroundFlags, config: Config): Pro
   ]);
   if (outcome === true) {
     isReady = true;
-    await printStartupSummary(started, flags);
+    await printStartupSummary(started, flags, security);
     await Promise.race([stopped, exited.promise]);
   }
   await supervisor.stop();

@@ -33,7 +33,7 @@ function membershipOptions(
 
 async function openNodeBinlog(assembly: Assembly): Promise<OpenedRole> {
   const { env, config } = assembly.process;
-  const { links, advertisedAddress: address } = assembly.need('server');
+  const { links, keeper, advertisedAddress: address } = assembly.need('server');
   const { membership } = assembly.need('node');
   const { node: store, pd } = assembly.need('store');
   await finishBinlogMove(env.disk, assembly.description.directories);
@@ -44,7 +44,7 @@ async function openNodeBinlog(assembly: Assembly): Promise<OpenedRole> {
   assembly.opened.add(membership, (it) => it.stop());
   await membership.start({ ...cluster, ...membershipOptions(assembly), storeId: store.storeId });
   return {
-    greeting: `This is a node of cluster ${pd.clusterId}. Add nodes with --join ${address}`,
+    greeting: `This is a node of cluster ${pd.clusterId}. Add nodes with --join ${address}${keeper === undefined ? '' : ` and a token from \`shoal ctl token --data-dir ${config.server['data-dir']}\``}`,
     expelled: membership.removed,
   };
 }

@@ -175,6 +175,7 @@ export async function openPdComponent(
     await ReplicatedPd.open({ ...place, env, connect, logger: log, schedule: scheduleOf(config) }),
   );
   server.cluster ??= member;
+  server.pdMember = member;
   opened.add(addReplicatedService(server.grpc, member, links));
   addAdmissionService(server.grpc, member, links);
   const health = async (): Promise<void> => {

@@ -30,9 +30,12 @@ export async function openRoutes(source: StatusSource): Promise<Routes> {
   app.get('/status', (context) => context.json(source.status()));
   // The liveness probe always succeeds, because a restart does not help a process that is waiting for other nodes.
   app.get('/live', (context) => context.json({ status: 'ok' }));
+  const warnings = source.warnings?.length ? { warnings: source.warnings } : {};
   const health = async (context: Context): Promise<Response> => {
     const problem = await problemOf(source);
-    return problem === undefined ? context.json({ status: 'ok' }) : context.json({ status: 'failing', problem }, 503);
+    return problem === undefined
+      ? context.json({ status: 'ok', ...warnings })
+      : context.json({ status: 'failing', problem, ...warnings }, 503);
   };
   app.get('/health', health);
   const { isPreferred } = source;

@@ -13,6 +13,8 @@ import type { Dashboard } from '../../dashboard/server/index.ts';
 import { acceptHttps } from '../accept-https.ts';
 
 export interface StatusSource {
+  /** `/health` shows them, but does not fail because of them. */
+  readonly warnings?: readonly string[];
   /** The kind of process, such as `Store`. */
   readonly role: string;
   readonly metrics: Metrics;

@@ -40,7 +40,15 @@ let clients: TransferClients | undefined;
 const added: RoleProcess[] = [];
 
 async function ctl(...words: readonly string[]): Promise<string> {
-  const { stdout } = await run(process.execPath, [mainScript, 'ctl', '--pd', driver, ...words]);
+  const { stdout } = await run(process.execPath, [
+    mainScript,
+    'ctl',
+    '--data-dir',
+    directory,
+    '--pd',
+    driver,
+    ...words,
+  ]);
   return stdout;
 }
 
@@ -96,7 +104,7 @@ test('regions rebalance without client errors when two stores join and one leave
   const ports = await freePorts(2);
   for (const port of ports) {
     const place = ['--addr', `127.0.0.1:${port}`, '--status-port', '0', '--data-dir', join(directory, `more-${port}`)];
-    added.push(await startRole('store', ['--pd', driver, ...place]));
+    added.push(await startRole('store', ['--pd', driver, '--token', (await ctl('token')).trim(), ...place]));
   }
   await untilEven(5);
   const [first] = await stores();

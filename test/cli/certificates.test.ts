@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { createLogger, ResourceStack, realEnv } from '../../base/index.ts';
+import { describeProcess } from '../../cli/assembly/presets.ts';
 import {
   authorityExpiryWarning,
   type IssueOptions,
@@ -78,7 +79,12 @@ async function openReloading(context: TestContext, directory: string) {
   const [timers, opened] = [new HandTimers(), new ResourceStack()];
   let written = (_line: string): void => undefined;
   const log = createLogger({ level: 'info', destination: { write: (line) => written(line) } });
-  const security = await openSecurity({ ...realEnv, timers }, configOf(directory), log, opened);
+  const config = configOf(directory);
+  const { security } = await openSecurity(
+    { env: { ...realEnv, timers }, config, log },
+    describeProcess('store', config),
+    opened,
+  );
   const reload = async (): Promise<string> => {
     const line = await new Promise<string>((resolve) => {
       written = resolve;
@@ -123,20 +129,13 @@ test('a renewed certificate is reloaded, and a damaged one is not', async (conte
   assert.deepEqual(security?.certificates.cert, renewed);
 });
 
-test('the warning about missing TLS is logged only for non-loopback hosts', () => {
+test('a process warns unless it requires TLS', () => {
   const lines: string[] = [];
   const log = createLogger({ level: 'warn', destination: { write: (line) => void lines.push(line) } });
-  const warningsOf = (hasTls: boolean, host: string): string =>
-    checkExposure(
-      { security: hasTls ? { isRequired: true } : undefined, verb: 'listens on', hosts: [host] },
-      log,
-    ).warnings.join();
-  assert.deepEqual(
-    [warningsOf(true, '0.0.0.0'), warningsOf(false, '127.0.0.1'), warningsOf(false, '::1')],
-    ['', '', ''],
-  );
-  assert.match(warningsOf(false, '0.0.0.0'), /listens on 0\.0\.0\.0 without TLS/);
-  assert.equal(lines.length, 1);
+  assert.deepEqual(checkExposure({ isRequired: true }, log), { mutualTls: true, warnings: [] });
+  assert.match(checkExposure({ isRequired: false }, log).warnings.join(), /insecure.*--tls-mode require/);
+  assert.match(checkExposure(undefined, log).warnings.join(), /insecure.*how to secure/);
+  assert.equal(lines.length, 2);
 });
 
 test('a certificate that outlives its CA causes a warning, and that CA is the one that is monitored', async (context) => {

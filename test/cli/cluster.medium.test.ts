@@ -169,7 +169,7 @@ test('a gateway is not healthy while the placement driver hangs', async () => {
     const response = await fetch(`http://${gateway?.host}:${gateway?.statusPort}/health`);
     return [response.status, await response.json()];
   };
-  assert.deepEqual(await health(), [200, { status: 'ok' }]);
+  assert.match(JSON.stringify(await health()), /^\[200,\{"status":"ok","warnings":\["This process is insecure/);
   process.kill(driver?.pid ?? 0, 'SIGSTOP');
   try {
     const [code, answer] = await health();
@@ -185,7 +185,7 @@ test('a directory or port in use and invalid flags are refused with the reason',
   const { pd, stores } = cluster;
   const [store] = stores;
   const address = `${pd.host}:${pd.port}`;
-  const status = ['--status-port', '0'];
+  const status = ['--status-port', '0', '--insecure'];
   assert.match(await refused(['pd', '--data-dir', join(directory, 'pd'), ...status]), /in use by another process/);
   const taken = ['--addr', address, '--data-dir', join(directory, 'pd2'), ...status];
   assert.match(await refused(['pd', ...taken]), /is already in use; choose another with --addr/);

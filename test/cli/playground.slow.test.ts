@@ -36,8 +36,7 @@ async function rowsOf(connection: Connection, sql: string): Promise<unknown[][]>
 
 /** What `shoal ctl` prints. */
 async function ctl(...words: readonly string[]): Promise<string> {
-  const { host, port } = playground.part('pd-1');
-  const { stdout } = await run(process.execPath, [mainScript, 'ctl', '--pd', `${host}:${port}`, ...words]);
+  const { stdout } = await run(process.execPath, [mainScript, 'ctl', '--data-dir', directory, ...words]);
   return stdout;
 }
 

@@ -77,7 +77,7 @@ export class LeadingNode {
   }
 
   async #countElections(): Promise<number> {
-    const counts = await Promise.all([pdTerm(this.node), ...this.#cluster.nodes.map(electionsOf)]);
+    const counts = await Promise.all([pdTerm(this.#cluster, this.node), ...this.#cluster.nodes.map(electionsOf)]);
     return counts.reduce((sum, count) => sum + count);
   }
 }

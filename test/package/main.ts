@@ -8,7 +8,7 @@
  * Deno, the example application and Next.js.
  */
 
-import { type ChildProcess, execFile, spawn } from 'node:child_process';
+import { type ChildProcess, execFile, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, readdir, rm, stat } from 'node:fs/promises';
@@ -168,7 +168,10 @@ async function rolesStart(directory: string): Promise<void> {
       ['sql', '--sql-port', '0', ...driver, '--data-dir', 'sql'],
     ];
     for (const args of roles) {
-      const { child, sqlPort } = await serve(directory, shoal, args);
+      const token = () =>
+        execFileSync(shoal, ['ctl', '--data-dir', 'pd', 'token'], { cwd: directory, encoding: 'utf8' });
+      const joining = started.length === 0 ? [] : ['--token', token().trim()];
+      const { child, sqlPort } = await serve(directory, shoal, [...args, ...joining]);
       started.push(child);
       if (sqlPort > 0) await answersSql(sqlPort);
     }

@@ -3,15 +3,17 @@
  * process keeps its address and directory across restarts. With `TEST_TIKV_DIR`, PD and the stores are TiKV's.
  */
 
-import { renameSync, writeFileSync } from 'node:fs';
+import { existsSync, renameSync, writeFileSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import type { RpcSecurity, TlsMode } from '../../base/rpc/index.ts';
 import { untilTikvReplicates } from '../../cli/playground/tikv/launch.ts';
 import { type NodePlacement, planTikv, type TikvNode } from '../../cli/playground/tikv/nodes.ts';
 import { findTikvPrograms } from '../../cli/playground/tikv/programs.ts';
+import { securesClusters, securityIn } from './cluster-access.ts';
 import { freePorts } from './free-ports.ts';
-import { type RoleOptions, type RoleProcess, startRole } from './role-process.ts';
+import { createToken, type RoleOptions, type RoleProcess, startRole } from './role-process.ts';
 import { isOnTikv, startTikvNode, TIKV_STORES, type TikvTuning, tikvFolder } from './tikv.ts';
 
 export type MemberKind = 'node' | 'pd' | 'store' | 'sql' | 'binlog' | 'columnar';
@@ -45,6 +47,8 @@ export interface ClusterOptions {
   readonly checkoutOf?: ((name: string) => string | undefined) | undefined;
   /** Further arguments of a member, asked at each start. */
   readonly argumentsOf?: ((name: string) => readonly string[]) | undefined;
+  /** The `--tls-mode` of the members, asked at each start. Without one, and on TiKV, they are insecure. */
+  readonly tlsMode?: (() => TlsMode | undefined) | undefined;
   /** Settings of all members as variables. */
   readonly environment?: Readonly<Record<string, string>> | undefined;
   /** Allows `shiftClock`. */
@@ -157,6 +161,10 @@ export interface ClusterProcesses {
   readonly binlogs: readonly Member[];
   readonly columnars: readonly Member[];
   readonly members: readonly Member[];
+  /** The data directory of `pd`, in which `shoal ctl` finds its credentials. */
+  readonly pdDirectory: string;
+  /** Returns the credentials for a client, or undefined if the cluster is insecure. */
+  security(): Promise<RpcSecurity | undefined>;
   /** Starts further stores, and adds them to `stores` and `members`. */
   addStores(count: number): Promise<void>;
   /** Sets a member's wall clock to the real time plus `shiftMs`, within 20 ms. The shift outlasts restarts. */
@@ -213,6 +221,24 @@ function roleOptionsOf(options: ClusterOptions, directory: string, name: string)
   };
 }
 
+/** The first node or PD member creates the CA. Each of the others gets a token from it for its first start. */
+async function startMember(
+  options: ClusterOptions,
+  directory: string,
+  { command, name }: { readonly command: string; readonly name: string },
+  args: readonly string[],
+): Promise<RoleProcess> {
+  const role = roleOptionsOf(options, directory, name);
+  const all = [...args, ...(options.argumentsOf?.(name) ?? [])];
+  const mode = isOnTikv || !securesClusters(role.checkout) ? undefined : options.tlsMode?.();
+  if (mode === undefined) return startRole(command, all, role);
+  const first = (options.nodes ?? 0) > 0 ? 'node1' : driverName(0);
+  const hasJoined = name === first || existsSync(join(directory, name, 'cluster-tls'));
+  const token = hasJoined ? '' : await createToken(join(directory, first), roleOptionsOf(options, directory, first));
+  const environment = { ...role.environment, SHOAL_SECURITY_TOKEN: token, SHOAL_SECURITY_TLS_MODE: mode };
+  return startRole(command, all, { ...role, environment, isSecure: true });
+}
+
 /** Takes three of `ports` for each node. */
 function makeNodes(options: ClusterOptions, directory: string, ports: number[]): readonly NodeProcess[] {
   const nodes: NodeProcess[] = [];
@@ -220,11 +246,7 @@ function makeNodes(options: ClusterOptions, directory: string, ports: number[]):
     const name = `node${nodes.length + 1}`;
     const joins = nodes[0] === undefined ? [] : ['--join', nodes[0].address];
     const start = (args: readonly string[]): Promise<RoleProcess> =>
-      startRole(
-        'start',
-        [...args, ...joins, ...(options.argumentsOf?.(name) ?? [])],
-        roleOptionsOf(options, directory, name),
-      );
+      startMember(options, directory, { command: 'start', name }, [...args, ...joins]);
     nodes.push(
       new NodeProcess(name, options.siteOf?.(name) ?? LOOPBACK, join(directory, name), ports.splice(-3), start),
     );
@@ -246,11 +268,7 @@ export async function startCluster(options: ClusterOptions): Promise<ClusterProc
     const site = siteOf(name);
     const port = ports.pop() ?? 0;
     return new Member(kind, name, site, port, () =>
-      startRole(
-        kind,
-        [...args(`${site.host}:${port}`), '--status-port', '0', ...(options.argumentsOf?.(name) ?? [])],
-        roleOptionsOf(options, directory, name),
-      ),
+      startMember(options, directory, { command: kind, name }, [...args(`${site.host}:${port}`), '--status-port', '0']),
     );
   };
   const tikvNodes = isOnTikv ? await planTikvNodes(options, directory) : [];
@@ -304,7 +322,9 @@ export async function startCluster(options: ClusterOptions): Promise<ClusterProc
   };
   try {
     for (const node of nodes) await node.start();
-    await Promise.all(drivers.map((member) => member.start()));
+    // The first PD member must run before it can issue tokens. One of TiKV would wait for the others.
+    if (!isOnTikv && options.tlsMode?.() !== undefined) await drivers[0]?.start();
+    await Promise.all(drivers.filter(({ isRunning }) => !isRunning).map((member) => member.start()));
     await Promise.all(stores.map((member) => member.start()));
     if (isOnTikv && !(await untilTikvReplicates(tikvNodes))) throw new Error('the regions did not get three replicas');
     await Promise.all([...gateways, ...binlogs, ...columnars].map((member) => member.start()));
@@ -322,6 +342,8 @@ export async function startCluster(options: ClusterOptions): Promise<ClusterProc
     binlogs,
     columnars,
     members,
+    pdDirectory: join(directory, pd.name),
+    security: () => securityIn(join(directory, pd.name)),
     addStores: async (count) => {
       if (isOnTikv) throw new Error('stores cannot be added to a test cluster on TiKV');
       ports.push(...(await freePorts(count)));

@@ -51,15 +51,19 @@ export async function requireIdenticalBinlogs(cluster: ClusterProcesses, url: st
 
 /** Runs `shoal ctl --json` with these words, and returns its exit status and its output. */
 export function runCtl<T = readonly CheckedLog[]>(
-  { drivers }: ClusterProcesses,
+  { drivers, pdDirectory }: ClusterProcesses,
   ...words: readonly string[]
 ): Promise<{ readonly status: number; readonly output: T }> {
   const pd = drivers.map(({ address }) => address).join(',');
   return new Promise((resolve, reject) => {
-    execFile(process.execPath, [PROGRAM, 'ctl', '--pd', pd, '--json', ...words], (error, stdout, stderr) => {
-      if (stdout === '') reject(new Error(`shoal ctl ${words.join(' ')}: ${stderr}`));
-      else resolve({ status: Number(error?.code ?? 0), output: JSON.parse(stdout) as T });
-    });
+    execFile(
+      process.execPath,
+      [PROGRAM, 'ctl', '--pd', pd, '--data-dir', pdDirectory, '--json', ...words],
+      (error, stdout, stderr) => {
+        if (stdout === '') reject(new Error(`shoal ctl ${words.join(' ')}: ${stderr}`));
+        else resolve({ status: Number(error?.code ?? 0), output: JSON.parse(stdout) as T });
+      },
+    );
   });
 }
 

@@ -15,8 +15,9 @@ const CALL = { timeoutMs: LIMIT_MS };
 
 const { clock, timers } = realEnv;
 
-export async function withPd<T>({ drivers }: ClusterProcesses, use: (pd: PdAdmin) => Promise<T>): Promise<T> {
-  const pd = await GrpcPdClient.connect({ endpoints: drivers.map(({ address }) => address), clock, timers });
+export async function withPd<T>(cluster: ClusterProcesses, use: (pd: PdAdmin) => Promise<T>): Promise<T> {
+  const endpoints = cluster.drivers.map(({ address }) => address);
+  const pd = await GrpcPdClient.connect({ endpoints, clock, timers, security: await cluster.security() });
   try {
     return await use(pd);
   } finally {
@@ -52,8 +53,8 @@ export async function placeLeaders(pd: PdAdmin, addressOf: (index: number) => st
 }
 
 /** Returns the Raft term of a PD member, which every election raises. */
-export async function pdTerm({ address }: Member): Promise<number> {
-  const channel = new GrpcChannel({ address, clock });
+export async function pdTerm(cluster: ClusterProcesses, { address }: Member): Promise<number> {
+  const channel = new GrpcChannel({ address, clock, security: await cluster.security() });
   try {
     return Number((await channel.client(etcdserverpb.MaintenanceDefinition).status({}, CALL)).raftTerm);
   } finally {
@@ -66,7 +67,7 @@ export async function placePdLeader(cluster: ClusterProcesses, target: Member): 
     const { driver, status } = await leadingDriver(cluster);
     if (driver === target) return;
     const memberId = status.members.find(({ address }) => address === target.address)?.memberId ?? 0;
-    const channel = new GrpcChannel({ address: driver.address, clock });
+    const channel = new GrpcChannel({ address: driver.address, clock, security: await cluster.security() });
     try {
       await channel.client(etcdserverpb.MaintenanceDefinition).moveLeader({ targetID: BigInt(memberId) }, CALL);
     } finally {

@@ -6,12 +6,13 @@ import type { RoleOptions } from './role-process.ts';
 export type { NodeProcess };
 export type NodeCluster = ClusterProcesses;
 
-/** `stop` kills the nodes, unless it is given another signal. */
+/** They use mutual TLS by default. `stop` kills the nodes, unless it is given another signal. */
 export async function startNodes(count: number, options: RoleOptions = {}): Promise<NodeCluster> {
-  const { wrapper = [], nodeArguments = [], environment, checkout } = options;
+  const { wrapper = [], nodeArguments = [], environment, checkout, isSecure = true } = options;
   const cluster = await startCluster({
     nodes: count,
     environment,
+    tlsMode: () => (isSecure ? 'require' : undefined),
     siteOf: () => ({ ...LOOPBACK, wrapper }),
     nodeArguments: () => nodeArguments,
     checkoutOf: () => checkout,

@@ -40,7 +40,7 @@ export class PlaygroundProcess {
   /** Resolves when it is ready. Rejects with its log when it ends before. */
   static async start(args: readonly string[]): Promise<PlaygroundProcess> {
     const port = GIVEN_PORT ?? FIRST_PORT + (process.pid % 120) * 100;
-    const tikv = tikvFolder === undefined ? [] : [`--tikv=${tikvFolder}`];
+    const tikv = tikvFolder === undefined ? [] : [`--tikv=${tikvFolder}`, '--insecure'];
     const words = [mainScript, 'playground', '--json', '--base-port', String(port), ...tikv, ...args];
     const child = spawn(process.execPath, words, { stdio: ['ignore', 'pipe', 'pipe'] });
     const playground = new PlaygroundProcess(child);

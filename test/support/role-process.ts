@@ -4,6 +4,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
+import { insecureEnvironment } from './cluster-access.ts';
 import { serverLog } from './internal-errors.ts';
 
 export interface RoleLine {
@@ -31,6 +32,8 @@ export interface RoleOptions {
   readonly environment?: Readonly<Record<string, string>> | undefined;
   /** The checkout that it runs from, built; undefined for this one. */
   readonly checkout?: string | undefined;
+  /** Otherwise a node or a separate role runs without TLS. Local nodes have it in any case. */
+  readonly isSecure?: boolean | undefined;
 }
 
 const thisCheckout = join(import.meta.dirname, '..', '..', '..');
@@ -51,12 +54,7 @@ async function readUntilReady(child: ChildProcess): Promise<Map<string, RoleLine
   throw new Error('the process ended before it was ready');
 }
 
-/** Starts `shoal COMMAND --json ARGUMENTS…`. Rejects when it ends before it is ready. */
-export async function startRole(
-  command: string,
-  args: readonly string[],
-  options: RoleOptions = {},
-): Promise<RoleProcess> {
+function spawnCommand(command: string, args: readonly string[], options: RoleOptions): ChildProcess {
   const words = [
     ...(options.wrapper ?? []),
     process.execPath,
@@ -70,8 +68,33 @@ export async function startRole(
   ];
   // A server refuses SHOAL_ variables that it does not know.
   const inherited = Object.entries(process.env).filter(([name]) => !name.startsWith('SHOAL_TEST_'));
-  const env = { ...Object.fromEntries(inherited), ...options.environment };
-  const child = spawn(words[0] ?? '', words.slice(1), { stdio: ['ignore', 'pipe', serverLog()], env });
+  const isOpen = options.isSecure !== true && (command !== 'start' || args.includes('--addr'));
+  const env = {
+    ...Object.fromEntries(inherited),
+    ...(isOpen && insecureEnvironment(options.checkout)),
+    ...options.environment,
+  };
+  return spawn(words[0] ?? '', words.slice(1), { stdio: ['ignore', 'pipe', serverLog()], env });
+}
+
+/** Runs `shoal ctl token` for the member that has this data directory. */
+export async function createToken(directory: string, options: RoleOptions = {}): Promise<string> {
+  const child = spawnCommand('ctl', ['--data-dir', directory, 'token'], options);
+  for await (const line of createInterface({ input: child.stdout! })) {
+    // A preloaded module may keep it running.
+    child.kill();
+    return JSON.parse(line) as string;
+  }
+  throw new Error(`shoal ctl token failed for ${directory}`);
+}
+
+/** Starts `shoal COMMAND --json ARGUMENTS…`. Rejects when it ends before it is ready. */
+export async function startRole(
+  command: string,
+  args: readonly string[],
+  options: RoleOptions = {},
+): Promise<RoleProcess> {
+  const child = spawnCommand(command, args, options);
   return roleProcessOf(child, await readUntilReady(child));
 }
 

@@ -73,6 +73,7 @@ test('SQL, binlog and columnar servers refuse a cluster that holds TiDB data, an
     const listen = role === 'sql' ? `--sql-port=${port}` : `--addr=127.0.0.1:${port}`;
     const flags = [
       `--pd=${pd.leaderAddress}`,
+      '--insecure',
       listen,
       '--status-port=0',
       `--data-dir=${join(cluster.directory, role)}`,

@@ -12,11 +12,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { realEnv } from '../../base/index.ts';
 import { callOnce, debugpb } from '../../base/rpc/index.ts';
-import { readSecurity } from '../../cli/certificates/cluster-security.ts';
-import { configSchema } from '../../cli/config.ts';
-import { playgroundTlsFlags, prepareCertificates } from '../../cli/playground/certificates.ts';
 import { GrpcPdClient } from '../../pd/rpc/index.ts';
 import { openSites, type Site, untilReplicated } from '../cli/node/node-sites.ts';
+import { securityIn } from '../support/cluster-access.ts';
 import { startMySql } from '../support/mysql-server.ts';
 import { buildVersion, EARLIER_VERSIONS } from './earlier-versions.ts';
 import { eventually, Followers, query } from './followers.ts';
@@ -62,9 +60,8 @@ class Load {
 }
 
 /** Moves the GC safe point to the present, so that new nodes cannot generate the earlier binlog themselves. */
-async function collectGarbage({ address }: Site, [, ca, , cert, , key]: readonly string[]): Promise<void> {
-  const config = configSchema.parse({ security: { 'ca-path': ca, 'cert-path': cert, 'key-path': key } });
-  const links = { ...realEnv, address, security: await readSecurity(realEnv, config) };
+async function collectGarbage({ address, directory }: Site): Promise<void> {
+  const links = { ...realEnv, address, security: await securityIn(directory) };
   const pd = await GrpcPdClient.connect({ ...links, endpoints: [address] });
   try {
     const ts = await pd.getTs();
@@ -83,7 +80,7 @@ async function collectGarbage({ address }: Site, [, ca, , cert, , key]: readonly
 }
 
 test('an old server grows to three nodes, loses the first, and keeps every acknowledged commit', async (context) => {
-  const [a, b, c, spare] = await openSites(context);
+  const [a, b, c, spare] = await openSites(context, { isSecure: true });
   await a.server([], await oldCheckout(spare.directory)).ready();
   const followers = new Followers();
   await a.column('CREATE DATABASE d');
@@ -111,13 +108,12 @@ test('an old server grows to three nodes, loses the first, and keeps every ackno
   await load.progresses();
 
   await a.end('SIGTERM');
-  await prepareCertificates(spare.directory);
-  const tls = playgroundTlsFlags(spare.directory, 'node');
-  await a.node(...tls).ready();
+  await a.node().ready();
   await followers.addStep(a.url);
   await followers.checkReplica(a.url);
-  await collectGarbage(a, tls);
-  for (const run of [b, c].map((site) => site.node('--join', a.address, ...tls))) {
+  await collectGarbage(a);
+  const token = await a.token();
+  for (const run of [b, c].map((site) => site.node('--join', a.address, '--token', token))) {
     await run.ready();
     await run.prints(/copied the missing files/);
     assert.doesNotMatch(run.output, /failed to write the binlog/);

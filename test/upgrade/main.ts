@@ -6,6 +6,8 @@
  * money on every gateway; they must lose none and see only retryable errors. The upgrade is held and
  * rolled back once before it is finished. After that, the earlier version must refuse to run if its feature version is lower.
  *
+ * The earlier version runs without TLS, and today's with `--insecure`. Three more rounds then secure the cluster under load.
+ *
  * Beside a version before 0.8.0, today's processes must refuse to start. Such a cluster is upgraded while it is stopped.
  *
  * From the first version with nodes on, the chaos workload runs too (`chaos-load.ts`), and all binlog nodes must end with
@@ -19,10 +21,13 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { hasFeature, NEWEST_FEATURE_VERSION } from '../../base/index.ts';
+import { hasFeature, NEWEST_FEATURE_VERSION, realEnv } from '../../base/index.ts';
+import type { TlsMode } from '../../base/rpc/index.ts';
+import type { CtlHealth } from '../../cli/ctl/health.ts';
+import { membersAt } from '../../pd/rpc/index.ts';
 import { type ClusterProcesses, type Member, startCluster } from '../support/cluster-process.ts';
 import { untilReplicated } from '../support/cluster-view.ts';
-import { requireBinlogCheckPasses, requireIdenticalBinlogs } from '../support/identical-binlogs.ts';
+import { requireBinlogCheckPasses, requireIdenticalBinlogs, runCtl } from '../support/identical-binlogs.ts';
 import { createAccounts, isBalanced, TransferClients } from '../support/transfer-clients.ts';
 import { ChaosLoad } from './chaos-load.ts';
 import { type EarlierVersion, findVersion, withBuiltVersion } from './earlier-versions.ts';
@@ -89,8 +94,8 @@ class Upgrade {
     return [...new Set([...drivers, ...stores, ...binlogs, ...columnars, ...gateways])];
   }
 
-  /** `hold` adds `--hold-upgrade` to the gateways of this checkout that start from then on, or removes it. */
-  async run(hold: (isHeld: boolean) => void): Promise<void> {
+  /** `hold` adds `--hold-upgrade` to the gateways of this checkout that start from then on, or removes it. `setTlsMode` applies to all members. */
+  async run(hold: (isHeld: boolean) => void, setTlsMode: (mode: TlsMode) => void): Promise<void> {
     const { commit, hasAllRoles, heldVersion } = this.#version;
     await createAccounts(this.#url);
     if (hasAllRoles) await this.#followers.create(this.#url);
@@ -108,6 +113,7 @@ class Upgrade {
     for (const member of this.#members)
       await this.#restart(member, { isNew: true, isLoaded: member === this.#members.at(-1) });
     await this.#checkFinished(formats);
+    await this.#secure(setTlsMode);
     await clients.stop();
     await check(`${clients.transfers} transfers met no error`, async () => {
       assert.ok(clients.transfers > 0);
@@ -137,6 +143,23 @@ class Upgrade {
     await this.#checkFinished(formats);
     await check('no money was lost', async () => assert.ok(await isBalanced(this.#url)));
     await this.#checkRefusals();
+  }
+
+  async #secure(setTlsMode: (mode: TlsMode) => void): Promise<void> {
+    const warnings = async (): Promise<string> =>
+      (await runCtl<CtlHealth>(this.#cluster, 'health')).output.warnings?.join() ?? '';
+    await check('health warns of the open ports', async () => assert.match(await warnings(), /insecure/));
+    for (const mode of ['allow', 'prefer', 'require'] as const) {
+      setTlsMode(mode);
+      for (const member of this.#members) await this.#restart(member, { isNew: true });
+      await this.#checkWork(`all members with --tls-mode ${mode}`);
+    }
+    await check('the cluster admits only members', async () => {
+      assert.equal(await warnings(), '');
+      for (const { address } of this.#members.filter(({ kind }) => kind !== 'sql'))
+        await assert.rejects(membersAt(address, realEnv, 5000), /needs a certificate/);
+    });
+    await this.#checkFollowers('with TLS');
   }
 
   async #checkLoad(load: ChaosLoad): Promise<void> {
@@ -266,18 +289,25 @@ async function upgradeFrom(version: EarlierVersion, checkout: string): Promise<v
   const followers = version.hasAllRoles ? 1 : 0;
   const binlogs = runsChaosLoad(version) ? 2 : followers;
   let isHeld = false;
+  let tlsMode: TlsMode | undefined;
   const cluster = await startCluster({
     ...(flags.nodes ? { nodes: 3 } : { stores: 3, gateways: 2, binlogs, columnars: followers }),
     // The regions that the workload splits are merged again.
     environment: runsChaosLoad(version) ? { SHOAL_PD_SPLIT_MERGE_INTERVAL_S: '10' } : {},
     checkoutOf: (name) => (replaced.has(name) ? undefined : checkout),
+    tlsMode: () => tlsMode,
     argumentsOf: (name) => (isHeld && replaced.has(name) && /^(sql|node)/.test(name) ? ['--hold-upgrade'] : []),
   });
   try {
     if (flags.nodes) await untilReplicated(cluster, cluster.nodes.length);
-    await new Upgrade(version, cluster, replaced).run((wanted) => {
-      isHeld = wanted;
-    });
+    await new Upgrade(version, cluster, replaced).run(
+      (wanted) => {
+        isHeld = wanted;
+      },
+      (mode) => {
+        tlsMode = mode;
+      },
+    );
   } finally {
     await cluster.stop();
   }

@@ -14,22 +14,28 @@ export interface CertificateRequest {
   readonly commonName: string;
   /** Host names and IP addresses. */
   readonly hosts: readonly string[];
-  /** The period starts a day early, to tolerate clock skew. The default is one year. */
-  readonly validity?: { readonly nowMs: number; readonly days: number } | undefined;
+  readonly uris?: readonly string[];
+  /** By default, the period starts a day early, to tolerate clock skew, and lasts a year. */
+  readonly validity?: { readonly nowMs: number; readonly days: number; readonly notBeforeMs?: number } | undefined;
   /** The CA that signs the certificate. Without one, it is self-signed. */
   readonly issuer?: TlsCredentials | undefined;
   /** The private key to certify, in PEM. By default a new one is generated. */
   readonly key?: string | undefined;
 }
 
-function extensionsOf({ kind, hosts }: CertificateRequest): CertificateExtension[] {
+function extensionsOf({ kind, hosts, uris = [] }: CertificateRequest): CertificateExtension[] {
   const extensions: CertificateExtension[] = [{ name: 'basicConstraints', cA: kind === 'ca', critical: true }];
   if (kind === 'ca') extensions.push({ name: 'keyUsage', keyCertSign: true, cRLSign: true, critical: true });
   else if (kind !== 'server') extensions.push({ name: 'extKeyUsage', clientAuth: true, serverAuth: kind === 'node' });
-  if (hosts.length > 0)
+  if (hosts.length + uris.length > 0)
     extensions.push({
       name: 'subjectAltName',
-      altNames: hosts.map((host) => (IP_ADDRESS.test(host) ? { type: 7, ip: host } : { type: 2, value: host })),
+      altNames: [
+        ...hosts.map((host) =>
+          IP_ADDRESS.test(host) ? ({ type: 7, ip: host } as const) : ({ type: 2, value: host } as const),
+        ),
+        ...uris.map((value) => ({ type: 6, value }) as const),
+      ],
     });
   return extensions;
 }
@@ -46,7 +52,7 @@ export async function makeCertificate(request: CertificateRequest): Promise<TlsC
     algorithm: 'sha256',
     extensions: extensionsOf(request),
     ...(validity && {
-      notBeforeDate: new Date(validity.nowMs - DAY_MS),
+      notBeforeDate: new Date(validity.notBeforeMs ?? validity.nowMs - DAY_MS),
       notAfterDate: new Date(validity.nowMs + validity.days * DAY_MS),
     }),
     ...(issuer && { ca: { key: issuer.key, cert: issuer.certificate } }),

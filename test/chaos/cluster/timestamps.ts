@@ -25,10 +25,9 @@ export class TimestampWatch {
   readonly #time: ServerTime;
   readonly #asking: Promise<void>;
 
-  constructor({ drivers }: Pick<ClusterProcesses, 'drivers'>, time: ServerTime) {
+  constructor(cluster: Pick<ClusterProcesses, 'drivers' | 'security'>, time: ServerTime) {
     this.#time = time;
-    const endpoints = drivers.map(({ host, port }) => `${host}:${port}`);
-    this.#asking = Promise.all(Array.from({ length: ASKING }, () => this.#ask(endpoints))).then(() => undefined);
+    this.#asking = Promise.all(Array.from({ length: ASKING }, () => this.#ask(cluster))).then(() => undefined);
   }
 
   get count(): number {
@@ -45,10 +44,11 @@ export class TimestampWatch {
     await this.#asking;
   }
 
-  async #ask(endpoints: readonly string[]): Promise<void> {
+  async #ask(cluster: Pick<ClusterProcesses, 'drivers' | 'security'>): Promise<void> {
+    const endpoints = cluster.drivers.map(({ address }) => address);
     const { clock, timers } = realEnv;
     const logger = createLogger({ level: 'silent' });
-    const client = await GrpcPdClient.connect({ endpoints, clock, timers, security: undefined, logger });
+    const client = await GrpcPdClient.connect({ endpoints, clock, timers, security: await cluster.security(), logger });
     while (!this.#isOver) {
       const before = this.#newest;
       // There may be no PD leader at the moment.

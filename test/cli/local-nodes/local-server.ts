@@ -37,7 +37,7 @@ export class LocalServer {
     await this.stop();
     const place = ['--data-dir', this.directory, '--sql-port', String(this.port), '--status-port', '0'];
     const environment = { SHOAL_PROXY_PROTOCOL_FALLBACKABLE: 'true' };
-    this.#process = await startRole('start', [...place, ...flags], { environment });
+    this.#process = await startRole('start', [...place, ...flags], { environment, isSecure: true });
     return this.#process;
   }
 

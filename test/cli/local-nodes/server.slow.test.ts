@@ -9,6 +9,7 @@ import { test } from 'node:test';
 import { EVENT } from '../../../binlog/index.ts';
 import { loggedIn, packet } from '../../sql/server/raw-client.ts';
 import { unpackDirectory } from '../../support/packed-directory.ts';
+import { createToken } from '../../support/role-process.ts';
 import { eventually } from '../../upgrade/followers.ts';
 import { columnOf, LocalServer } from './local-server.ts';
 
@@ -119,8 +120,9 @@ test('a server with --cores grows into a cluster, in which a machine gives up a 
   await a.restart('--cores', '2', '--init', script);
   const gtids = await a.executedGtids();
   await a.restart('--addr', address(a));
-  await b.restart('--addr', address(b), '--join', address(a), '--cores', '2');
-  await c.restart('--addr', address(c), '--join', address(a));
+  const token = ['--token', await createToken(a.directory)];
+  await b.restart('--addr', address(b), '--join', address(a), ...token, '--cores', '2');
+  await c.restart('--addr', address(c), '--join', address(a), ...token);
   const machinesOfVoters = `SELECT DISTINCT GROUP_CONCAT((RIGHT(address, 5) - ${PORT}) DIV 100 ORDER BY address)
     FROM information_schema.tikv_region_peers JOIN information_schema.tikv_store_status USING (store_id)
     WHERE NOT is_learner GROUP BY region_id`;

@@ -7,6 +7,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
+import { insecureEnvironment } from '../../support/cluster-access.ts';
 import { freePorts } from '../../support/free-ports.ts';
 import { noteInternalErrors } from '../../support/internal-errors.ts';
 import { eventually, query } from '../../upgrade/followers.ts';
@@ -21,10 +22,10 @@ export class Run {
   readonly #child: ChildProcessWithoutNullStreams;
   #hasEnded = false;
 
-  constructor(words: readonly string[], checkout = THIS_CHECKOUT) {
+  constructor(words: readonly string[], checkout = THIS_CHECKOUT, variables: Readonly<Record<string, string>> = {}) {
     const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('SHOAL_')));
     this.#child = spawn(process.execPath, ['--v8-pool-size=0', join(checkout, 'dist/cli/shoal.cjs'), ...words], {
-      env,
+      env: { ...env, ...variables },
     });
     for (const stream of [this.#child.stdout, this.#child.stderr])
       stream.on('data', (bytes) => {
@@ -35,6 +36,10 @@ export class Run {
       noteInternalErrors(this.output);
       return code as number | null;
     });
+  }
+
+  get pid(): number | undefined {
+    return this.#child.pid;
   }
 
   async prints(pattern: RegExp): Promise<void> {
@@ -71,6 +76,8 @@ export class Site {
   readonly statusPort: number;
   readonly url: string;
   readonly runs: Run[] = [];
+  /** Otherwise its processes may run without TLS. */
+  isSecure = false;
 
   constructor(directory: string, [port, sqlPort = 0, statusPort = 0]: readonly number[]) {
     this.directory = directory;
@@ -83,7 +90,11 @@ export class Site {
   /** Runs a server command. A later flag overrides an earlier one. */
   role(command: string, flags: readonly string[], checkout?: string): Run {
     const place = ['--data-dir', this.directory, '--status-port', `${this.statusPort}`];
-    const run = new Run([command, '--json', '--end-with-input', ...place, ...flags], checkout);
+    const run = new Run(
+      [command, '--json', '--end-with-input', ...place, ...flags],
+      checkout,
+      this.isSecure ? {} : insecureEnvironment(checkout),
+    );
     this.runs.push(run);
     return run;
   }
@@ -97,7 +108,12 @@ export class Site {
   }
 
   ctl(...words: readonly string[]): Run {
-    return new Run(['ctl', '--json', '--pd', this.address, ...words]);
+    const credentials = this.isSecure ? ['--data-dir', this.directory] : [];
+    return new Run(['ctl', '--json', '--pd', this.address, ...credentials, ...words]);
+  }
+
+  async token(...flags: readonly string[]): Promise<string> {
+    return JSON.parse(await this.ctl('token', ...flags).succeeds()) as string;
   }
 
   async end(signal?: NodeJS.Signals): Promise<number | null | undefined> {
@@ -121,11 +137,15 @@ export class Site {
 }
 
 /** The sites are removed after the test, and their logs are printed. */
-export async function openSites(context: TestContext): Promise<readonly [Site, Site, Site, Site, Site]> {
+export async function openSites(
+  context: TestContext,
+  { isSecure = false } = {},
+): Promise<readonly [Site, Site, Site, Site, Site]> {
   const parent = await mkdtemp(join(tmpdir(), 'shoal-nodes-'));
   const ports = await freePorts(15);
   const site = (at: number): Site => new Site(join(parent, `node${at + 1}`), ports.slice(3 * at));
   const sites = [site(0), site(1), site(2), site(3), site(4)] as const;
+  for (const one of sites) one.isSecure = isSecure;
   context.after(async () => {
     await Promise.all(sites.flatMap(({ runs }) => runs).map((run) => run.end()));
     for (const { address, runs } of sites)
@@ -162,7 +182,12 @@ export function untilReplicated(sites: readonly Site[]): Promise<void> {
 
 export async function startThree(sites: readonly [Site, Site, Site]): Promise<void> {
   const list = sites.map(({ address }) => address).join();
-  await Promise.all(sites.map((site) => site.node('--join', list).ready()));
+  const [first, ...others] = sites;
+  const founding = first.node('--join', list);
+  // The first node issues tokens while it waits for the others.
+  if (first.isSecure) await eventually(async () => void (await first.get('/live')));
+  const token = first.isSecure ? ['--token', await first.token()] : [];
+  await Promise.all([founding, ...others.map((site) => site.node('--join', list, ...token))].map((run) => run.ready()));
   await sites[0].column('CREATE DATABASE d');
   await sites[0].column('CREATE TABLE d.t (id INT PRIMARY KEY) SELECT 1 AS id');
   await untilReplicated(sites);

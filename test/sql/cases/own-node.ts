@@ -27,7 +27,7 @@ export async function openOwnNode(shortcuts: string, log: Logger, opened: Resour
   const addresses = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
   const [addr = '', ...others] = addresses;
   const directory = join(parent, 'node');
-  const given = configSchema.parse({ store: { addr, shortcuts, 'data-dir': directory } });
+  const given = configSchema.parse({ store: { addr, shortcuts, 'data-dir': directory }, security: { insecure: true } });
   const { config, memory } = memorySettings(describeProcess('start', given), realEnv.host, log);
   const server = await RoleServer.open({ env: realEnv, config, log, memory }, describeProcess('store', given), opened);
   const beginning = { kind: 'group', members: parseInitialCluster(`pd=${addr}`) } as const;

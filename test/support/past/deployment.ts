@@ -100,6 +100,7 @@ export class Deployment {
       directory,
       environment: { ...(options.hasShiftableClocks ? {} : THREAD_POOL), ...this.#environment, ...options.environment },
       checkoutOf: () => checkout,
+      tlsMode: () => 'require',
       // TiKV keeps the real time and its own pace of garbage collection.
       nodeArguments: () => (isOnTikv ? [] : NODE_ARGUMENTS),
     });
