@@ -355,7 +355,7 @@ const security = z
     'key-path': mutualTlsKey(path.default(''), 'The private key (PEM) of this process for mutual TLS.'),
     'tls-mode': mutualTlsKey(
       z.enum(['allow', 'prefer', 'require']).default('require'),
-      'The stage of turning mutual TLS on in a running cluster: allow, prefer or require. Only `require` [refuses plain connections](../operate/security.md#turning-it-on-in-a-running-cluster).',
+      'The stage of turning mutual TLS on in a running cluster: allow, prefer or require. Only `require` [refuses plain connections](../operate/security.md#securing-a-running-cluster).',
     ),
     'cert-allowed-cn': key(
       z.preprocess(parseList, z.array(z.string().min(1))).default([]),

@@ -40,7 +40,10 @@ export function printReady(lines: readonly object[]): void {
 }
 
 const INPUT_ENDED = 'standard input closed';
-/** The shutdown timeout after the parent has died. The processes that a graceful shutdown needs may be gone too. */
+/**
+ * The shutdown timeout after the parent has died, or after a removal from the cluster. The processes that a graceful shutdown
+ * needs may be gone, or refuse this one.
+ */
 const ORPHAN_SHUTDOWN_TIMEOUT_MS = 5000;
 
 /**
@@ -127,8 +130,9 @@ export async function runProcess(description: ProcessDescription, options: RunOp
     );
   const reason = await Promise.race([stopped, untilRemovedFromCluster(running, log)]);
   log.info({ reason }, 'stopping');
+  const isCutOff = reason === INPUT_ENDED || process.exitCode === 1;
   const last =
-    reason === INPUT_ENDED ? realEnv.timers.after(ORPHAN_SHUTDOWN_TIMEOUT_MS, () => process.exit(1)) : undefined;
+    isCutOff ? realEnv.timers.after(ORPHAN_SHUTDOWN_TIMEOUT_MS, () => process.exit(1)) : undefined;
   const late =
     running.closesWithinMs === undefined
       ? undefined

@@ -96,6 +96,7 @@ const SINGLE_MECHANISMS = [
       // OpenSSL, grpc-js and S3 signatures go by the machine's clock.
       'backup/s3',
       'base/rpc',
+      'cli/access',
       'cli/certificates',
       'cli/tls-files.ts',
       // It compares the wall clock with the monotonic one.

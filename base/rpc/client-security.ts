@@ -123,7 +123,7 @@ export class ClientSecurity extends ChannelCredentials {
         // RFC 6066 forbids an IP address as server name, and Node 26 refuses it. The certificate is checked against `host`.
         ...(isIP(host) === 0 && { servername: host }),
         secureContext: contextOf(certificates),
-        rejectUnauthorized: true,
+        rejectUnauthorized: security.membership === undefined,
         ...(security.membership && { checkServerIdentity: () => undefined }),
         ALPNProtocols: ['h2'],
       });
@@ -134,8 +134,12 @@ export class ClientSecurity extends ChannelCredentials {
       socket.once('error', fail).on('error', () => undefined);
       socket.once('close', () => reject(new Error('the connection closed during the TLS handshake')));
       socket.once('secureConnect', () => {
-        if (!security.admitMember(socket))
-          return void socket.destroy(new Error('the server is not a member of the cluster'));
+        if (!socket.authorized || !security.admitMember(socket)) {
+          const code = socket.authorized ? '' : String(socket.authorizationError);
+          const error = Object.assign(new Error('the server is not a member of the cluster'), { code });
+          // The handshake is completed, so that a node that has lost its directory sees who expects it.
+          return void socket.end(() => socket.destroy(error));
+        }
         // In TLS 1.3 the server checks the client's certificate only after the client has finished its handshake.
         const ended = (): void =>
           conclude(

@@ -78,7 +78,7 @@ export function addCtlCommands(ctl: Command, ask: SendRequest): void {
     .command('member')
     .description('remove a PD member')
     .command('remove <member>')
-    .description('remove the PD member with this name, address or id; then stop its process')
+    .description('remove the PD member with this name, address or id')
     .action((member: string) => ask({ kind: 'remove-member', member }));
   ctl
     .command('node')

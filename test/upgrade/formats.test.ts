@@ -18,6 +18,7 @@ import {
 import { NEWEST_EVENT_FORMAT, NEWEST_FEATURE_VERSION, version } from '../../base/index.ts';
 import { FORMAT as BINLOG_VERDICTS } from '../../binlog/compare/stored-verdicts.ts';
 import { FORMAT as BINLOG_CHECKPOINT } from '../../binlog/files/checkpoint.ts';
+import { FORMAT as MEMBER_LIST } from '../../cli/access/credentials.ts';
 import { FORMAT as NODE_RECORD } from '../../cli/data-directory/node-record.ts';
 import { FORMAT as EMBEDDED_SNAPSHOT } from '../../embedded/snapshot.ts';
 import { BROWSER_FORMAT } from '../../embedded/tabs/shared-backend.ts';
@@ -73,6 +74,7 @@ const FORMATS = {
   'Order records on TiKV': ORDER_RECORD_FORMAT,
   'Replication channels': REPLICATION_CHANNELS,
   'Node record': NODE_RECORD,
+  'List of members': MEMBER_LIST,
   'Vector index files': VECTOR_INDEX_FORMAT,
 };
 

@@ -19,10 +19,8 @@ data:
     drain-s = 30
 
     [security]
-    # These files come from the secret shoal-tls (docs/operate/kubernetes.md). They are reloaded when the secret changes.
-    ca-path = "/etc/shoal-tls/ca.pem"
-    cert-path = "/etc/shoal-tls/node.pem"
-    key-path = "/etc/shoal-tls/node-key.pem"
+    # A pod with an empty volume joins with the secret shoal-join (docs/operate/kubernetes.md).
+    join-secret-file = "/etc/shoal-join/secret"
 
     [log]
     level = "info"

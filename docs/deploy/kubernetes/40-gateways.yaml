@@ -95,11 +95,11 @@ spec:
           volumeMounts:
             - { name: data, mountPath: /data }
             - { name: settings, mountPath: /etc/shoal }
-            - { name: tls, mountPath: /etc/shoal-tls, readOnly: true }
+            - { name: join, mountPath: /etc/shoal-join, readOnly: true }
       volumes:
         - { name: settings, configMap: { name: shoal } }
         # The mode is 0440 in octal.
-        - { name: tls, secret: { secretName: shoal-tls, defaultMode: 288 } }
+        - { name: join, secret: { secretName: shoal-join, defaultMode: 288 } }
   volumeClaimTemplates:
     - metadata: { name: data }
       spec:

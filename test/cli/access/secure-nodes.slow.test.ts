@@ -30,7 +30,6 @@ test('certificates are renewed under load with no failed statement, also without
   context.after(() => clients.stop());
   const seen = others.map(() => new Set<string>());
   let inserts = 0;
-  await query(urls[0]!, 'CREATE DATABASE d');
   await query(urls[0]!, 'CREATE TABLE d.t (id INT PRIMARY KEY)');
   // The certificates that the nodes began with have expired after three renewals.
   while (seen.some(({ size }) => size < 4)) {

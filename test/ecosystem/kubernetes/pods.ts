@@ -4,13 +4,13 @@
  */
 
 import { type ChildProcess, spawn } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { issueCertificate } from '../../../cli/certificates/certificate-directory.ts';
 import { freePorts } from '../../support/free-ports.ts';
 
-export const TLS_MOUNT = '/etc/shoal-tls';
+export const SECRET_MOUNT = '/etc/shoal-join';
 
 const mainScript = join(import.meta.dirname, '..', '..', '..', 'cli', 'shoal.cjs');
 
@@ -140,10 +140,8 @@ export async function podsOf(
   const translate = (text: string): string =>
     [...addresses].reduce((translated, [from, to]) => translated.replaceAll(from, to), text);
   const file = join(directory, 'shoal.toml');
-  const secret = join(directory, 'tls');
-  await issueCertificate(secret, { kind: 'ca', name: 'ca' });
-  await issueCertificate(secret, { kind: 'node', name: 'node', hosts: ['127.0.0.1'] });
-  await writeFile(file, translate(settings).replace('"0.0.0.0"', '"127.0.0.1"').replaceAll(TLS_MOUNT, secret));
+  await writeFile(join(directory, 'secret'), randomUUID());
+  await writeFile(file, translate(settings).replace('"0.0.0.0"', '"127.0.0.1"').replaceAll(SECRET_MOUNT, directory));
   for (const pod of pods) {
     await mkdir(join(directory, pod.name));
     pod.prepare(join(directory, pod.name), file, translate);

@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { createConnection } from 'mysql2/promise';
 import { type ApiServer, startApiServer } from './api-server.ts';
-import { type Pod, type ProbeKind, podsOf, type StatefulSet, TLS_MOUNT } from './pods.ts';
+import { type Pod, type ProbeKind, podsOf, type StatefulSet, SECRET_MOUNT } from './pods.ts';
 
 const MANIFESTS = join(import.meta.dirname, '..', '..', '..', '..', 'docs', 'deploy', 'kubernetes');
 const TIMEOUT_MS = 240_000;
@@ -83,8 +83,8 @@ async function check({ kubectl }: ApiServer): Promise<void> {
       const [{ resources, volumeMounts }] = spec.template.spec.containers;
       assert.ok(resources.limits?.memory !== undefined, `${metadata.name} has no memory limit`);
       assert.ok(
-        volumeMounts.some(({ mountPath }) => mountPath === TLS_MOUNT),
-        `${metadata.name} has no certificates`,
+        volumeMounts.some(({ mountPath }) => mountPath === SECRET_MOUNT),
+        `${metadata.name} has no join secret`,
       );
     }
     const settings = await kubectl('get', 'configmap', 'shoal', '--output=jsonpath={.data.shoal\\.toml}');
