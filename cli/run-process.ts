@@ -131,8 +131,7 @@ export async function runProcess(description: ProcessDescription, options: RunOp
   const reason = await Promise.race([stopped, untilRemovedFromCluster(running, log)]);
   log.info({ reason }, 'stopping');
   const isCutOff = reason === INPUT_ENDED || process.exitCode === 1;
-  const last =
-    isCutOff ? realEnv.timers.after(ORPHAN_SHUTDOWN_TIMEOUT_MS, () => process.exit(1)) : undefined;
+  const last = isCutOff ? realEnv.timers.after(ORPHAN_SHUTDOWN_TIMEOUT_MS, () => process.exit(1)) : undefined;
   const late =
     running.closesWithinMs === undefined
       ? undefined

@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { createConnection } from 'mysql2/promise';
 import { type ApiServer, startApiServer } from './api-server.ts';
-import { type Pod, type ProbeKind, podsOf, type StatefulSet, SECRET_MOUNT } from './pods.ts';
+import { type Pod, type ProbeKind, podsOf, SECRET_MOUNT, type StatefulSet } from './pods.ts';
 
 const MANIFESTS = join(import.meta.dirname, '..', '..', '..', '..', 'docs', 'deploy', 'kubernetes');
 const TIMEOUT_MS = 240_000;
