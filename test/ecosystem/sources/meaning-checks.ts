@@ -1,6 +1,7 @@
 /** Checks that replicated DDL has the source's meaning where Shoal's own differs, or that it stops the channel. */
 
 import assert from 'node:assert/strict';
+import { createConnection } from 'mysql2/promise';
 import { type Check, MYSQL } from './content-checks.ts';
 import { linesOf } from './replica-pair.ts';
 
@@ -41,6 +42,32 @@ const KEY_SUBPARTITIONS = `PARTITION BY LIST (n) SUBPARTITION BY KEY (s) SUBPART
 const FILL = "INSERT INTO t VALUES (0, 'a'), (0, 'å'), (0, 'z'), (1, 'b'), (1, 'ö')";
 
 export const MEANING_CHECKS: readonly Check[] = [
+  {
+    name: 'meaning: a GRANT that changes the account',
+    sources: ['mariadb'],
+    async run({ pair, database, replica }) {
+      await pair.onSource(
+        'CREATE TABLE t (id INT PRIMARY KEY)',
+        "CREATE USER rotated IDENTIFIED BY 'first'",
+        `GRANT SELECT ON ${database}.* TO rotated IDENTIFIED BY 'second' REQUIRE SSL WITH MAX_USER_CONNECTIONS 2`,
+      );
+      await pair.catchUp();
+      assert.match(
+        String(await linesOf(pair.replica, 'SHOW CREATE USER rotated')),
+        /REQUIRE SSL WITH MAX_USER_CONNECTIONS 2/,
+      );
+      const login = {
+        host: '127.0.0.1',
+        port: replica.port,
+        user: 'rotated',
+        database,
+        ssl: { rejectUnauthorized: false },
+      };
+      await assert.rejects(createConnection({ ...login, password: 'first' }), { errno: 1045 });
+      await (await createConnection({ ...login, password: 'second' })).end();
+      await pair.onSource('DROP USER rotated');
+    },
+  },
   same(
     'foreign keys that the source ignores',
     `CREATE TABLE p (id INT PRIMARY KEY); CREATE TABLE c (a INT); ALTER TABLE c ADD p INT REFERENCES p (id) ON DELETE SET NULL FIRST;
