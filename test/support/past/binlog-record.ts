@@ -54,6 +54,8 @@ export class BinlogRecord {
   /** Those from before RESET MASTER, which a node may still have for a moment. */
   #retired = new Map<string, Transaction>();
   #executed = '';
+  /** The first file that all nodes had at the last comparison. */
+  #firstFile: string | undefined;
 
   get size(): number {
     return this.#transactions.size;
@@ -103,7 +105,10 @@ export class BinlogRecord {
       const ownLack = this.#compareCopy(node, copy, files, end);
       lack ??= ownLack;
     }
-    const areEqual = new Set(firstFiles.values()).size <= 1;
+    // A purge reaches every node, but one that joins later may generate purged files again.
+    const latest = [...firstFiles.values()].sort().at(-1);
+    const areEqual = new Set(firstFiles.values()).size <= 1 || latest === this.#firstFile;
+    if (lack === undefined && areEqual) this.#firstFile = latest;
     return lack ?? (areEqual ? undefined : `the binlogs begin with different files: ${[...firstFiles].join('; ')}`);
   }
 
