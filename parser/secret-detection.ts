@@ -12,7 +12,7 @@ import { StatementParser } from './statement-parser.ts';
 import { SqlSyntaxError } from './syntax-error.ts';
 import { TOKEN, type TokenList } from './tokens.ts';
 
-const SECRET_WORDS = /PASSWORD|IDENTIFIED|CRYPT|(PWD|(\b|_)PASS)\s*=/i;
+const SECRET_WORDS = /PASSWORD|IDENTIFIED|CRYPT|\bAES_|(PWD|(\b|_)PASS)\s*=/i;
 /** Only this much of a string is searched for a statement that is going to be prepared. */
 const MAX_SEARCHED_STRING_BYTES = 4_096;
 
@@ -63,7 +63,7 @@ function hasSecretToken(tokens: TokenList): boolean {
   return types.some((type, at) => {
     if (type === TOKEN.string) {
       const isConnection = symbols[at - 1] === 'CONNECTION' || symbols[at - 2] === 'CONNECTION';
-      if (isConnection) return textOf(tokens, at).includes('@');
+      if (isConnection) return /[:@]/.test(textOf(tokens, at));
       return mayQuoteSql && quotesSecret(textOf(tokens, at).slice(0, MAX_SEARCHED_STRING_BYTES));
     }
     // A URL without quotes.
@@ -85,7 +85,7 @@ function quotesSecret(text: string): boolean {
 function mayTakeCredentials({ types, symbols }: TokenList): boolean {
   const [first = '', second = ''] = symbols;
   if (CREDENTIAL_STATEMENTS.has(first) || (first === 'START' && second !== 'TRANSACTION')) return true;
-  if (first === 'SET' && symbols[2] === 'FOR') return true;
+  if (first === 'SET' && types[1] === TOKEN.word && types[2] !== TOKEN.operator) return true;
   const isDefinition = first === 'CREATE' || first === 'ALTER';
   if ((isDefinition || first === '') && symbols.slice(1, 4).some((word) => word === 'USER' || word === 'SERVER'))
     return true;
@@ -106,7 +106,12 @@ function syntaxErrorOffset(tokens: TokenList, mode: ParserMode): number | undefi
   } catch (error) {
     if (!(error instanceof SqlError)) throw error;
     const afterFirstWord = types[0] === TOKEN.word || types[0] === TOKEN.reserved ? ends[0]! : starts[0]!;
-    return Math.max(afterFirstWord, error instanceof SqlSyntaxError ? error.offset : 0);
+    // If the quotes do not pair, the text between the strings or before the last quote may be meant as part of one.
+    const unpaired = types.indexOf(TOKEN.invalid);
+    const firstString =
+      unpaired < 0 ? undefined : starts[types.findIndex((type, at) => type === TOKEN.string || at === unpaired - 1)];
+    const offset = error instanceof SqlSyntaxError ? Math.min(error.offset, firstString ?? error.offset) : 0;
+    return Math.max(afterFirstWord, offset);
   }
 }
 

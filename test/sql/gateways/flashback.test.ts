@@ -114,3 +114,19 @@ test('a grant on a view does not allow historical reads of an earlier object wit
   assert.deepEqual(await asUser(read('above')), ['1']);
   await close();
 });
+
+test('with tidb_read_staleness, a grant on another gateway takes effect after that time, also in a routine', async () => {
+  const { world, a, b, close } = await openTwoGateways();
+  const root = a.session();
+  await run(root, `${TABLE}; CREATE PROCEDURE d.p() SELECT v FROM d.t; CREATE USER u`);
+  await world.run(6000);
+  await run(root, 'GRANT SELECT, EXECUTE ON d.* TO u');
+  const user = await b.login('u');
+  assert.deepEqual(await run(user, 'SELECT v FROM d.t; SET tidb_read_staleness = -5; SHOW TABLES FROM d'), ['t']);
+  await assert.rejects(run(user, 'SELECT v FROM d.t'), { errno: 1142 });
+  await assert.rejects(run(user, 'CALL d.p()'), { errno: 1370 });
+  await world.run(6000);
+  assert.deepEqual(await run(user, 'SELECT v FROM d.t'), ['1']);
+  await run(user, 'CALL d.p()');
+  await close();
+});
