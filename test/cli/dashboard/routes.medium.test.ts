@@ -55,6 +55,31 @@ test('the dashboard shows failed statements with their errors, the tables and th
   assert.equal((await dashboard.view('slow')).isLogOn, false);
 });
 
+test('a store reports the size of its disk', async () => {
+  const { blocks, bsize } = await statfs(dataDirectory);
+  const [rows] = await client.query('SELECT CAPACITY FROM information_schema.TIKV_STORE_STATUS');
+  assert.deepEqual(rows, [{ CAPACITY: `${((blocks * bsize) / 2 ** 30).toPrecision(4)}GiB` }]);
+});
+
+test("/kill ends a statement only if the request has the page's token and a valid id", async () => {
+  const sleeper = await createConnection(server.url);
+  try {
+    const sleep = sleeper.query('SELECT SLEEP(60) AS woken');
+    const dashboard = await DashboardClient.open(server.statusPort);
+    const isRunning = "SELECT 1 FROM information_schema.PROCESSLIST WHERE INFO LIKE 'SELECT SLEEP%'";
+    for (let rows: unknown[] = []; rows.length === 0; ) [rows] = await client.query<RowDataPacket[]>(isRunning);
+    assert.equal((await dashboard.view('activity')).running[0]?.id, sleeper.threadId);
+    const id = String(sleeper.threadId);
+    assert.equal(await dashboard.kill({ id, token: 'x'.repeat(dashboard.token.length) }), 403);
+    assert.equal(await dashboard.kill({ id: `${id}; DROP DATABASE shop` }), 403);
+    assert.equal(await dashboard.kill({ id }), 303);
+    const [rows] = await sleep;
+    assert.deepEqual(rows, [{ woken: 1 }]);
+  } finally {
+    sleeper.destroy();
+  }
+});
+
 test('an account sees only the values and names that it could read in SQL', async () => {
   await client.query("CREATE USER monitor IDENTIFIED BY 'm'");
   await client.query('GRANT PROCESS ON *.* TO monitor');
@@ -86,31 +111,6 @@ test('an account sees only the values and names that it could read in SQL', asyn
   } finally {
     await Promise.all([holder.end(), monitor.end()]);
     await client.query('RESET REPLICA ALL');
-  }
-});
-
-test('a store reports the size of its disk', async () => {
-  const { blocks, bsize } = await statfs(dataDirectory);
-  const [rows] = await client.query('SELECT CAPACITY FROM information_schema.TIKV_STORE_STATUS');
-  assert.deepEqual(rows, [{ CAPACITY: `${((blocks * bsize) / 2 ** 30).toPrecision(4)}GiB` }]);
-});
-
-test("/kill ends a statement only if the request has the page's token and a valid id", async () => {
-  const sleeper = await createConnection(server.url);
-  try {
-    const sleep = sleeper.query('SELECT SLEEP(60) AS woken');
-    const dashboard = await DashboardClient.open(server.statusPort);
-    const isRunning = "SELECT 1 FROM information_schema.PROCESSLIST WHERE INFO LIKE 'SELECT SLEEP%'";
-    for (let rows: unknown[] = []; rows.length === 0; ) [rows] = await client.query<RowDataPacket[]>(isRunning);
-    assert.equal((await dashboard.view('activity')).running[0]?.id, sleeper.threadId);
-    const id = String(sleeper.threadId);
-    assert.equal(await dashboard.kill({ id, token: 'x'.repeat(dashboard.token.length) }), 403);
-    assert.equal(await dashboard.kill({ id: `${id}; DROP DATABASE shop` }), 403);
-    assert.equal(await dashboard.kill({ id }), 303);
-    const [rows] = await sleep;
-    assert.deepEqual(rows, [{ woken: 1 }]);
-  } finally {
-    sleeper.destroy();
   }
 });
 
