@@ -81,7 +81,8 @@ export class DirectStream<In, Out> implements MessageStream<In, Out> {
     this.#timers = timers;
     socket.setNoDelay(true).setKeepAlive(true, TCP_KEEPALIVE_MS);
     this.#isPlaintext = !(socket instanceof TLSSocket);
-    if (this.#isPlaintext) readDirectly(socket, (chunk) => this.#receive(chunk));
+    // TLS can deliver data while the socket is paused, and that must not overtake what the socket has buffered.
+    if (this.#isPlaintext || socket.readableLength === 0) readDirectly(socket, (chunk) => this.#receive(chunk));
     socket.on('data', (chunk: Buffer) => this.#receive(chunk)).resume();
     socket.once('close', () => this.#handleClose());
   }

@@ -5,13 +5,15 @@ import { once } from 'node:events';
 import { createConnection, isIP } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import tls from 'node:tls';
-import { realEnv } from '../../../base/index.ts';
+import { realEnv, withResolvers } from '../../../base/index.ts';
 import { tcpEndpointOf } from '../../../base/rpc/direct-handshake.ts';
 import { frameOf, OPEN_FRAME } from '../../../base/rpc/direct-stream.ts';
 import {
   addHealthService,
+  DirectStreamsDefinition,
   GrpcChannel,
   health,
+  type MessageStream,
   pdpb,
   type RpcCertificates,
   RpcError,
@@ -112,6 +114,32 @@ for (const [what, certificates, message] of REFUSED_SERVERS)
     await assert.rejects(check(channel), { code: 'unavailable', message });
     assert.match(causes.join(), message);
   });
+
+test('a paused direct stream slows its sender down over TLS, and then delivers everything in order', async (context) => {
+  const security = new RpcSecurity(valid);
+  const counts: number[] = [];
+  const accepted = withResolvers<MessageStream<pdpb.TsoRequest, pdpb.TsoResponse>>();
+  const { channel } = await openLoopback(
+    context,
+    (server) => server.add(pdpb.PDDefinition, { tso: accepted.resolve }),
+    { serverSecurity: security, clientSecurity: security },
+  );
+  const stream = channel.directCall(pdpb.PDDefinition, 'tso', realEnv.timers);
+  const served = await accepted.promise;
+  served.onMessage(({ count }) => counts.push(count));
+  served.pause();
+  const sent = Array.from({ length: 400 }, (_, count) => count);
+  for (const count of sent) stream.send(pdpb.TsoRequest.create({ count, dcLocation: 'x'.repeat(100_000) }));
+  stream.end();
+  // Other calls give the data the time to arrive.
+  for (let i = 0; i < 100; i++)
+    await channel.client(DirectStreamsDefinition).check({ service: '' }, { timeoutMs: 5000 });
+  assert.deepEqual([counts, stream.unsentMessages], [[], Infinity]);
+  const ended = new Promise<void>((resolve) => served.onEnd(resolve));
+  served.resume();
+  await ended;
+  assert.deepEqual(counts, sent);
+});
 
 test('new connections use replaced certificates, and established ones stay open', async (context) => {
   const serverSecurity = new RpcSecurity(valid, { allowedNames: ['n'] });
