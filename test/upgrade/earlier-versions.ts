@@ -18,6 +18,7 @@ export interface EarlierVersion {
 
 /** The latest release comes first. */
 export const EARLIER_VERSIONS: readonly EarlierVersion[] = [
+  { commit: '60b0ee131', hasAllRoles: true, heldVersion: 30, needsCompiler: false },
   { commit: '9bf300b7f', hasAllRoles: true, heldVersion: 29, needsCompiler: false },
   { commit: 'ddd71cc8', hasAllRoles: true, heldVersion: 28, needsCompiler: false },
   { commit: '83506da0', hasAllRoles: true, heldVersion: 27, needsCompiler: false },
