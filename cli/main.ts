@@ -23,7 +23,7 @@ import { explainStartError } from './start-error.ts';
 import { addExportCommand, addImportCommand } from './transfer/commands.ts';
 
 /** The flags that this file reads itself. The others only set configuration keys. */
-type CommonFlags = ChildFlags & RunOptions & { readonly token?: string };
+type CommonFlags = ChildFlags & RunOptions;
 
 interface StartFlags extends CommonFlags {
   readonly binlog?: string | undefined;
@@ -39,13 +39,7 @@ function readConfigFile(path: string): { path: string; text: string } {
   }
 }
 
-/** Other users can read a process's command line. Setting the title overwrites it. */
-function hideToken({ token }: CommonFlags): void {
-  if (token) process.title = ['shoal', ...process.argv.slice(2)].join(' ').replaceAll(token, '***');
-}
-
 function configOf(command: ConfigurableCommand, flags: CommonFlags): Config {
-  hideToken(flags);
   const file = flags.config === undefined ? undefined : readConfigFile(flags.config);
   return loadConfig(configSchema, { file, environment: process.env, flags: flagValues(command, flags) });
 }

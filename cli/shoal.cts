@@ -35,7 +35,8 @@ function limitYoungGeneration(): void {
  */
 function hideArguments(): void {
   const [command = '', ...rest] = process.argv.slice(2);
-  const mayHoldSecret = !isServer || rest.some((arg) => /^--[\w-]*(token|password|secret)|:\/\/.*[@?]/i.test(arg));
+  const mayHoldSecret =
+    !isServer || rest.some((arg) => /^--[\w-]*(token|password|secret)(?!-file)|:\/\/.*[@?]/i.test(arg));
   // On Windows, the title is that of the console window.
   if (mayHoldSecret && process.platform !== 'win32' && require.main === module)
     process.title = /^[a-z]+$/.test(command) ? `shoal ${command}` : 'shoal';

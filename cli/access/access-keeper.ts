@@ -7,12 +7,13 @@ import { type Env, type Logger, PeriodicTask, reportIfBug, type StoreId } from '
 import type { RpcSecurityOptions } from '../../base/rpc/index.ts';
 import type { ReplicatedPd } from '../../pd/rpc/index.ts';
 import type { ProcessDescription } from '../assembly/description.ts';
+import { readRecord } from '../data-directory/node-record.ts';
 import { type Credentials, revokedError, writeCertificate, writeMemberList } from './credentials.ts';
 import { applicantOf, enroll, knownPeers } from './enrollment.ts';
 import { certify, needsRenewal } from './issuing.ts';
 import { readJoinSecret } from './join-token.ts';
 import { MemberAccess } from './member-access.ts';
-import type { MemberDescription } from './member-list.ts';
+import { type MemberDescription, withMovedAddresses } from './member-list.ts';
 
 const INTERVAL_MS = 1000;
 /** Changes are sent to all members at once, so this only serves those that missed one. */
@@ -75,6 +76,8 @@ export class AccessKeeper {
       saveList: (changed: Credentials) => writeMemberList(env.disk, directories.data, changed),
       joinSecret: () => readJoinSecret(env.disk, config.security),
     });
+    const record = process.peers.kind === 'nodes' ? await readRecord(env.disk, directories.data) : undefined;
+    if (record?.moves !== undefined) access.apply(withMovedAddresses(access.list, record.moves));
     const keeper = new AccessKeeper(env, process, log, access, await knownPeers(env, process));
     await keeper.#renew().catch((error: unknown) => keeper.#reportFailure(error));
     await access.pull(keeper.#peers);
@@ -95,12 +98,22 @@ export class AccessKeeper {
     await this.#publish().catch((error: unknown) => this.#reportFailure(error));
   }
 
+  /** Revokes the members of these stores without telling anyone, because an unsafe recovery has given them up. */
+  abandonStores(storeIds: readonly number[]): Promise<void> {
+    const lost = Object.entries(this.access.list.members).filter(([, { storeId = 0 }]) => storeIds.includes(storeId));
+    this.access.apply({ removed: lost.map(([memberId]) => memberId) });
+    return this.access.save();
+  }
+
   async close(): Promise<void> {
     for (const task of this.#tasks) task.close();
     await this.access.save().catch((error: unknown) => this.#reportFailure(error));
   }
 
+  /** A copy of a server with local nodes lists the ports of its original, and must not talk to these. */
   get #peers(): readonly string[] {
+    const { peers } = this.#process;
+    if (peers.kind === 'nodes' && peers.machine?.isInCluster === false) return peers.machine.endpoints;
     const { address: own } = this.#description;
     return [...new Set([...this.access.addresses, ...this.#seeds])].filter((address) => address !== own);
   }
@@ -162,6 +175,6 @@ export class AccessKeeper {
   async #exchange(): Promise<void> {
     const peers = this.#peers;
     const peer = peers[this.#exchangeCount++ % peers.length];
-    if (peer !== undefined) await this.access.synchronize(peer);
+    if (peer !== undefined) await (this.#isReady ? this.access.synchronize(peer) : this.access.pull([peer]));
   }
 }

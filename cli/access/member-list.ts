@@ -113,6 +113,15 @@ export function memberChange(list: MemberList, key: KeyObject, description: Memb
   return { members: { [memberId]: { ...member, revision: member.revision + 1 } } };
 }
 
+/** `moves` has the new addresses by the old ones. */
+export function withMovedAddresses(list: MemberList, moves: Readonly<Record<string, string>>): MemberList {
+  const members = Object.entries(list.members).map(([memberId, member]) => {
+    const address = moves[member.address];
+    return [memberId, address === undefined ? member : { ...member, address, revision: member.revision + 1 }];
+  });
+  return { ...list, members: Object.fromEntries(members) };
+}
+
 function endorsedText(memberId: string): Buffer {
   return Buffer.from(`shoal member ${memberId}`);
 }

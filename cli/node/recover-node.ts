@@ -160,6 +160,7 @@ export async function recoverNode(given: Config, flags: RecoverFlags): Promise<v
     await openPdComponent(own.server, rebuiltMember(own.server, directories.pd, losses), own.ofPd);
     // The former address stays, so that the next start deregisters it.
     if (record !== undefined) await writeRecord(disk, directories.data, { ...record, peers: [], moves: undefined });
+    for (const { server } of stores) await server.keeper?.abandonStores(losses.lostStores);
     await own.node.registered;
     const outcome = await waitForRecovery(own.pd, say);
     say(outcomeOf(outcome));

@@ -22,7 +22,7 @@ export class Run {
   readonly #child: ChildProcessWithoutNullStreams;
   #hasEnded = false;
 
-  constructor(words: readonly string[], checkout = THIS_CHECKOUT, variables: Readonly<Record<string, string>> = {}) {
+  constructor(words: readonly string[], checkout = THIS_CHECKOUT, variables = insecureEnvironment(checkout)) {
     const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('SHOAL_')));
     this.#child = spawn(process.execPath, ['--v8-pool-size=0', join(checkout, 'dist/cli/shoal.cjs'), ...words], {
       env: { ...env, ...variables },

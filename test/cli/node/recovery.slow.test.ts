@@ -21,7 +21,7 @@ async function problemsAt(site: Site): Promise<string> {
 }
 
 test('a survivor names the lost nodes, and one repeatable command recovers it into a new history', async (context) => {
-  const [a, b, c, moved, spare] = await openSites(context);
+  const [a, b, c, moved, spare] = await openSites(context, { isSecure: true });
   await startThree([a, b, c]);
   const target = `'local://${spare.directory}'`;
   for (const what of ['LOGS', 'DATABASE *']) await a.column(`BACKUP ${what} TO ${target}`);
@@ -71,7 +71,8 @@ test('a survivor names the lost nodes, and one repeatable command recovers it in
   await assert.rejects(restore('abandoned'), /forked the history/);
   await moved.column(`BACKUP DATABASE * TO ${target}`);
   await moved.column('INSERT INTO d.t VALUES (4)');
-  await Promise.all([a, b].map((site) => site.node('--join', moved.address).ready()));
+  const token = await moved.token();
+  await Promise.all([a, b].map((site) => site.node('--join', moved.address, '--token', token).ready()));
   await untilReplicated([a, b, moved]);
   await eventually(async () => assert.equal(await problemsAt(moved), ''));
   await restore('restored');
@@ -79,7 +80,7 @@ test('a survivor names the lost nodes, and one repeatable command recovers it in
 });
 
 test('all nodes change their addresses and keep their history, and a PD member can be removed', async (context) => {
-  const [a, b, c, d, e] = await openSites(context);
+  const [a, b, c, d, e] = await openSites(context, { isSecure: true });
   await startThree([a, b, c]);
   const executed = await a.column('SELECT @@GLOBAL.gtid_executed');
   await Promise.all([a, b, c].map((site) => site.end()));
