@@ -1,5 +1,5 @@
 /**
- * `npm run bench -- connections [--baseline CHECKOUT] [--connections 1000] [--rounds 9] [--idle-sockets 10000]`
+ * `npm run bench -- connections [--baseline CHECKOUT] [--connections 2000] [--rounds 9] [--idle-sockets 10000]`
  *
  * Measures the server's CPU time for a connection over TCP: a login as root without a password, and its end. That login
  * looks up the client's operating system user, so the machine first gets many idle sockets. With `--baseline`, which is
@@ -44,7 +44,7 @@ export async function runConnections(argv: readonly string[]): Promise<number> {
     args: [...argv],
     options: {
       baseline: { type: 'string' },
-      connections: { type: 'string', default: '1000' },
+      connections: { type: 'string', default: '2000' },
       rounds: { type: 'string', default: '9' },
       'idle-sockets': { type: 'string', default: '10000' },
     },

@@ -3,6 +3,7 @@
  * sock_diag(7) for TCP. Node has no API for either, so the C library is called through node:ffi.
  */
 
+import { readSync, writeSync } from 'node:fs';
 import { tryOr } from '../../bugs.ts';
 
 /** One end of a TCP connection. The address has 4 or 16 bytes, in network order. */
@@ -29,15 +30,11 @@ export interface KernelSockets {
 const SIGNATURES = {
   socket: { arguments: ['int32', 'int32', 'int32'], return: 'int32' },
   getsockopt: { arguments: ['int32', 'int32', 'int32', 'buffer', 'buffer'], return: 'int32' },
-  write: { arguments: ['int32', 'buffer', 'uint64'], return: 'int64' },
-  read: { arguments: ['int32', 'buffer', 'uint64'], return: 'int64' },
 } as const;
 
 interface CLibrary {
   socket(domain: number, type: number, protocol: number): number;
   getsockopt(fd: number, level: number, name: number, value: Buffer, length: Buffer): number;
-  write(fd: number, bytes: Buffer, length: bigint): bigint;
-  read(fd: number, bytes: Buffer, length: bigint): bigint;
 }
 
 interface Ffi {
@@ -103,6 +100,12 @@ class LinuxSockets implements KernelSockets {
     request.fill(0xff, REQUEST.states, REQUEST.localPort).fill(0xff, REQUEST.cookie);
   }
 
+  /** The kernel has queued its reply before the write returns. Only a privileged process can send to this socket. */
+  readonly #exchange = (): number => {
+    writeSync(this.#netlink, this.#request, 0, REQUEST.size);
+    return readSync(this.#netlink, this.#reply, 0, REPLY_BUFFER_BYTES, null);
+  };
+
   unixPeerUserId(fd: number): number | undefined {
     const [credentials, length] = [Buffer.alloc(CREDENTIALS.size), Buffer.alloc(4)];
     length.writeUInt32LE(CREDENTIALS.size);
@@ -120,9 +123,7 @@ class LinuxSockets implements KernelSockets {
     request.writeUInt16BE(remote.port, REQUEST.remotePort);
     request.set(local.address, REQUEST.localAddress);
     request.set(remote.address, REQUEST.remoteAddress);
-    if (this.#netlink < 0 || this.#c.write(this.#netlink, request, BigInt(REQUEST.size)) < 0n) return undefined;
-    // The kernel has queued its reply before `write` returns. Only a privileged process can send to this socket.
-    const length = Number(this.#c.read(this.#netlink, reply, BigInt(reply.length)));
+    const length = this.#netlink < 0 ? 0 : tryOr(0, this.#exchange);
     const isFound = length >= REPLY.size && reply.readUInt16LE(HEADER.type) === SOCK_DIAG_BY_FAMILY;
     if (!isFound || reply.readUInt32LE(HEADER.sequence) !== this.#sequence) return undefined;
     return {

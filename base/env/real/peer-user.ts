@@ -26,12 +26,19 @@ interface NativeSocketHandle {
 /** ESTABLISHED, FIN_WAIT1 and FIN_WAIT2. In the last two, the peer has finished sending, but may still read. */
 const CONNECTED_STATES = [1, 4, 5];
 const LOOPBACK = '127.0.0.1';
-const IPV6_LOOPBACK = [0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1];
+/** Nearly every connection has these, which then need no parsing. */
+const USUAL_ADDRESSES: ReadonlyMap<string, Uint8Array> = new Map([
+  [LOOPBACK, Uint8Array.of(127, 0, 0, 1)],
+  ['::1', Uint8Array.of(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1)],
+]);
 /** A user namespace shows every user that it does not map as this one. */
 const OVERFLOW_USER_ID = 65_534;
 const ALL_USERS_MAPPED = /^\s*0\s+0\s+4294967295\s*$/;
 
-const verdicts = new WeakMap<Socket, boolean>();
+/** A property is cheaper for the garbage collector than a WeakMap with an entry for each connection. */
+const VERDICT = Symbol('isPeerSameUser');
+type JudgedSocket = Socket & { [VERDICT]?: boolean };
+
 let system: { readonly userId: number | undefined; readonly kernel: KernelSockets | undefined } | undefined;
 let tcpProbe: Promise<boolean> | undefined;
 
@@ -53,7 +60,8 @@ function handleOf(socket: Socket): NativeSocketHandle | undefined {
 
 /** Returns undefined unless the address is a loopback address. */
 function loopbackEndpoint(host = '', port = 0): Endpoint | undefined {
-  if (host === '::1') return { address: Uint8Array.from(IPV6_LOOPBACK), port };
+  const address = USUAL_ADDRESSES.get(host);
+  if (address !== undefined) return { address, port };
   const ipv4 = host.startsWith('::ffff:') ? host.slice('::ffff:'.length) : host;
   if (!ipv4.startsWith('127.') || !isIPv4(ipv4)) return undefined;
   return { address: Uint8Array.from(ipv4.split('.'), Number), port };
@@ -83,15 +91,14 @@ function lookUp(socket: Socket, isUnixSocket: boolean): boolean {
 }
 
 /** The socket may be a TLS socket over TCP. Only the first call for a socket asks the system. */
-export function isPeerSameUser(socket: Socket, { isUnixSocket = false } = {}): boolean {
-  const verdict = verdicts.get(socket) ?? lookUp(socket, isUnixSocket);
-  verdicts.set(socket, verdict);
-  return verdict;
+export function isPeerSameUser(socket: JudgedSocket, { isUnixSocket = false } = {}): boolean {
+  socket[VERDICT] ??= lookUp(socket, isUnixSocket);
+  return socket[VERDICT];
 }
 
 /** For the client of a Unix socket whose file mode admits no other user. */
-export function markPeerAsSameUser(socket: Socket): void {
-  verdicts.set(socket, true);
+export function markPeerAsSameUser(socket: JudgedSocket): void {
+  socket[VERDICT] = true;
 }
 
 /** Sandboxes and emulators of Linux may hide the sockets, so this tries it with a connection of its own. */

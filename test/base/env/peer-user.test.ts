@@ -7,6 +7,7 @@ import { type TestContext, test } from 'node:test';
 import { openKernelSockets } from '../../../base/env/real/kernel-sockets.ts';
 import { findInTcpTables } from '../../../base/env/real/tcp-tables.ts';
 import { canIdentifyPeers, isPeerSameUser } from '../../../base/index.ts';
+import { freePorts } from '../../support/free-ports.ts';
 
 const LINUX_ONLY = { skip: process.platform === 'linux' ? false : 'only Linux reveals the user of a socket' };
 const HOST = '127.0.0.1';
@@ -44,8 +45,8 @@ test('a peer that has closed its socket has no user, although Linux reports user
 
 test('a connection that was reset does not get the user of a new one with the same ports', LINUX_ONLY, async (t) => {
   const open = await listen(t);
-  const first = await open();
-  const { localPort } = first.client;
+  const [localPort] = await freePorts(1);
+  const first = await open(localPort);
   await once(first.client.resetAndDestroy(), 'close');
   const second = await open(localPort);
   deepEqual([isPeerSameUser(first.accepted), isPeerSameUser(second.accepted)], [false, true]);

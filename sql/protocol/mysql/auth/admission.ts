@@ -44,9 +44,8 @@ export function isOtherUser(
 
 /** Throws SqlError 1045, 1862, 3118 and 3955. */
 export function checkLoginAllowed(account: AccountCredentials | undefined, attempt: LoginAttempt): void {
-  const accepted = attempt.accepted && !isOtherUser(account, attempt);
-  account?.tried?.(accepted);
-  checkAdmission(account, { ...attempt, accepted });
+  account?.tried?.(attempt.accepted && !isOtherUser(account, attempt));
+  checkAdmission(account, attempt);
 }
 
 /** Like `checkLoginAllowed`, but it neither counts a failed login nor resets their count. */
