@@ -43,8 +43,20 @@ async function serve(t: TestContext, name: string, ...extraArguments: string[]):
   return server;
 }
 
-async function connect(t: TestContext, address: { port: number } | { socketPath: string }): Promise<Connection> {
-  const connection = await createConnection({ host: '127.0.0.1', user: 'root', multipleStatements: true, ...address });
+/** Windows does not reveal a client's user, so root needs the password in the server's directory. */
+async function connect(
+  t: TestContext,
+  directory: string,
+  address: { port: number } | { socketPath: string },
+): Promise<Connection> {
+  const password = readFileSync(join(directory, 'root-password'), 'utf8').trim();
+  const connection = await createConnection({
+    host: '127.0.0.1',
+    user: 'root',
+    password,
+    multipleStatements: true,
+    ...address,
+  });
   connection.on('error', () => undefined);
   t.after(() => connection.destroy());
   await connection.query('CREATE DATABASE IF NOT EXISTS shop; USE shop');
@@ -104,20 +116,20 @@ test('a file is replaced although a reader has it open for a moment', async () =
 
 test('shoal start, the shell, an import, an export, a backup and its restore', async (t) => {
   const [source, target] = [await serve(t, 'source'), await serve(t, 'target')];
-  const login = `-P ${source.sqlPort}`;
+  const login = `-P ${source.sqlPort} --data-dir source`;
   await shoal(`shell ${login}`, `CREATE DATABASE shop;\r\nUSE shop;\r\n${ITEMS};\r\n`);
   writeFileSync('orders.csv', '\ufeffid,note\r\n1,"two\r\nlines"\r\n2,grün\r\n');
   await shoal(`import "${resolve('orders.csv')}" ${login} -D shop`);
   await shoal(`export item "${resolve('item.csv')}" ${login} -D shop`);
   match(readFileSync('item.csv', 'utf8'), /2,süß/);
   await shoal(`backup "${resolve('backups')}" ${login}`);
-  const connection = await connect(t, { port: source.sqlPort });
+  const connection = await connect(t, 'source', { port: source.sqlPort });
   await connection.query("INSERT INTO item (name) VALUES ('jam')");
   await connection.query('BACKUP DATABASE * TO ?', [`local:///${resolve('backups').replaceAll('\\', '/')}`]);
   await shoal('verify backups');
-  await shoal(`restore backups -P ${target.sqlPort}`);
+  await shoal(`restore backups -P ${target.sqlPort} --data-dir target`);
   const restored = await shoal(
-    `shell -P ${target.sqlPort} -D shop -e "${NAMES}; SELECT note FROM orders WHERE id = 2"`,
+    `shell -P ${target.sqlPort} --data-dir target -D shop -e "${NAMES}; SELECT note FROM orders WHERE id = 2"`,
   );
   match(restored, /tea\s+süß\s+jam[\s\S]*grün/);
 });
@@ -126,7 +138,7 @@ test('a named pipe, the helper process, a columnar replica, and files and logs w
   const socketPath = `\\\\.\\pipe\\shoal-${process.pid}`;
   mkdirSync('files');
   await serve(t, 'features', '--socket', socketPath, '--secure-file-priv', resolve('files'));
-  const connection = await connect(t, { socketPath });
+  const connection = await connect(t, 'features', { socketPath });
   await connection.query(`${ITEMS}; SELECT BENCHMARK(1000, 1)`);
   await readsColumnarReplica(connection);
   await connection.query('SELECT * FROM item INTO OUTFILE ?', [resolve('FILES\\item.txt')]);
@@ -143,7 +155,7 @@ test('a killed server restarts with every acknowledged row, also if its process 
   let acknowledged = 0;
   for (let round = 0; round < 3; round++) {
     const server = await serve(t, 'killed');
-    const connection = await connect(t, { port: server.sqlPort });
+    const connection = await connect(t, 'killed', { port: server.sqlPort });
     await connection.query('CREATE TABLE IF NOT EXISTS t (id INT PRIMARY KEY, pad LONGBLOB); ADMIN CHECK TABLE t');
     deepEqual(await column(connection, `SELECT COUNT(*) FROM t WHERE id <= ${acknowledged}`), [acknowledged]);
     // The rows are large enough for LevelDB to write and compact tables.
@@ -164,9 +176,10 @@ test('a killed server restarts with every acknowledged row, also if its process 
 test('three nodes form a cluster', async (t) => {
   const cluster = await startNodes(3, { checkout, environment: { SHOAL_RAFT_ELECTION_TIMEOUT_MS: '5000' } });
   t.after(() => cluster.stop());
-  const [first = 0, , last = 0] = cluster.nodes.map(({ process }) => process?.roles.get('sql')?.port);
-  await (await connect(t, { port: first })).query(ITEMS);
-  deepEqual(await column(await connect(t, { port: last }), NAMES), ['tea', 'süß']);
+  const [first, , last] = cluster.nodes;
+  ok(first !== undefined && last !== undefined);
+  await (await connect(t, first.directory, { port: first.sqlPort })).query(ITEMS);
+  deepEqual(await column(await connect(t, last.directory, { port: last.sqlPort }), NAMES), ['tea', 'süß']);
 });
 
 test('npm start in a built checkout', async (t) => {
@@ -179,7 +192,7 @@ test('npm start in a built checkout', async (t) => {
     if (text.includes('"ready"')) break;
   }
   ok(sql !== undefined);
-  deepEqual(await column(await connect(t, { port: sql.port }), 'SELECT 1'), [1]);
+  deepEqual(await column(await connect(t, 'from-checkout', { port: sql.port }), 'SELECT 1'), [1]);
   process.kill(sql.pid);
   await exited;
 });
