@@ -337,7 +337,7 @@ const security = z
     'token-file': processKey(path.default(''), 'A file that holds a join token.'),
     'join-secret-file': processKey(
       path.default(''),
-      'A file with a secret that all processes share, in place of tokens. It is meant for [automated deployments](../operate/security.md#joining-without-tokens).',
+      'A file with a secret that all processes share. It overrides any token, and is meant for [automated deployments](../operate/security.md#joining-without-tokens).',
     ),
     'cert-lifetime-s': processKey(
       integer(10, 315_360_000).default(31_536_000),

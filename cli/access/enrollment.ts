@@ -130,7 +130,9 @@ export async function planEnrollment(env: Env, process: ProcessDescription): Pro
   const isUnused =
     stored !== undefined && Object.keys(stored.list.members).length === 1 && (data === 'none' || isSecuring);
   if (stored !== undefined && !isUnused) return { kind: 'stored', credentials: stored };
-  const [token, secret] = [await readToken(env.disk, settings), await readJoinSecret(env.disk, settings)];
+  const secret = await readJoinSecret(env.disk, settings);
+  // A playground may inherit the token of another cluster from its shell.
+  const token = secret === undefined ? await readToken(env.disk, settings) : undefined;
   const pass = token ?? (secret === undefined ? undefined : { secret });
   if (stored !== undefined && token?.authorityId === authorityIdOf(stored))
     return { kind: 'stored', credentials: stored };

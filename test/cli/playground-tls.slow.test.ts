@@ -60,7 +60,7 @@ test('shoal ctl needs a certificate of the CA', async () => {
 
 test('a binlog node without a certificate cannot join', async () => {
   const [port] = await freePorts(1);
-  const flags = [`--addr=127.0.0.1:${port}`, '--status-port=0', `--data-dir=${join(directory, 'extra')}`];
+  const flags = [`--addr=127.0.0.1:${port}`, '--status-port=0', '--insecure', `--data-dir=${join(directory, 'extra')}`];
   const node = spawn(process.execPath, [mainScript, 'binlog', ...pd, ...flags]);
   const exited = once(node, 'exit');
   const lines = [node.stdout, node.stderr].map((input) => once(createInterface({ input }), 'line'));
