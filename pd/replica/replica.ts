@@ -16,6 +16,7 @@ import {
   retry,
   type TimerHandle,
   type Timers,
+  withTimeout,
 } from '../../base/index.ts';
 import {
   type ConfChange,
@@ -90,6 +91,7 @@ interface PendingProposal {
 }
 
 const ELECTION_MS = ELECTION_TICKS * TICK_MS;
+const LAST_WRITES_LIMIT_MS = 2 * ELECTION_MS;
 /** Limits the exponential backoff between a candidate's vote requests. */
 const MAX_BACKOFF_EXPONENT = 4;
 
@@ -133,8 +135,8 @@ export class Replica {
   #isClosed = false;
   /** Why this member has stopped taking part in its group. */
   failure: Error | undefined;
-  /** Called just before a leader transfer ends this member's service. What it writes reaches the next leader. */
-  beforeTransfer: (() => void) | undefined;
+  /** Ends this member's service before a leader transfer, and resolves when its last writes are committed. */
+  beforeTransfer: (() => Promise<void>) | undefined;
 
   private constructor(options: ReplicaOptions) {
     const { clock, random, rounds } = options;
@@ -357,13 +359,15 @@ export class Replica {
     others.sort((a, b) => (progress.get(b)?.match ?? 0) - (progress.get(a)?.match ?? 0));
     const to = memberId ?? others.find((id) => this.health.worseFaultOf(id) === undefined) ?? others[0];
     if (to === undefined || to === this.memberId) return;
-    this.beforeTransfer?.();
+    const { clock, timers } = this.#options;
+    // The transferee must have every entry, and on a slow disk the transfer would time out while it waits for them.
+    await withTimeout(timers, LAST_WRITES_LIMIT_MS, this.beforeTransfer?.() ?? Promise.resolve());
+    if (!this.#node.isLeader || this.#isClosed) return;
     this.#lease.revokeForTransfer();
     this.#tickAfter(1);
     this.#notifyListeners();
     this.#node.transferLeader(to);
     this.#startReadyLoop();
-    const { clock, timers } = this.#options;
     const untilMs = clock.monotonicMs() + ELECTION_MS;
     while (this.#node.isLeader && clock.monotonicMs() < untilMs) await pause(timers, TICK_MS);
     // The transferee might still campaign after the timeout, so only a new term can have a lease again.

@@ -322,7 +322,7 @@ export class ReplicatedPd {
     await untilClockReaches(env, tsoBoundInMap(replica.replicatedState));
     if (this.#term !== term || this.#isClosed) return;
     const oracle = new LeaderTimestampOracle(replica, env.clock);
-    replica.beforeTransfer = () => void oracle.stop();
+    replica.beforeTransfer = () => oracle.stop();
     await oracle.extendUpperBound();
     await this.#pendingStepDown;
     if (this.#term !== term || this.#isClosed) return;
