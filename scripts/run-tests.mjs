@@ -16,6 +16,7 @@ const tests = join(root, 'dist', 'test');
 const entries = `dist/test-processes/${process.pid}`;
 const sourcePositions = pathToFileURL(join(import.meta.dirname, 'source-positions.mjs')).href;
 const failOnBugs = pathToFileURL(join(import.meta.dirname, 'fail-on-bugs.mjs')).href;
+const trustLocalPeers = pathToFileURL(join(import.meta.dirname, 'trust-local-peers.mjs')).href;
 /**
  * Files named `*.medium.test.ts` (several seconds, run by CI) and `*.slow.test.ts` run with `--medium` and `--slow`, or
  * if a word matches them. Files named `*.external.test.ts` need data that is not in the repository, and run only with
@@ -113,6 +114,7 @@ const result = spawnSync(
     sourcePositions,
     '--import',
     failOnBugs,
+    ...(process.platform === 'linux' ? [] : ['--import', trustLocalPeers]),
     '--test',
     '--test-concurrency=2',
     `--test-timeout=${LIMIT_MS}`,

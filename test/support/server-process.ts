@@ -4,6 +4,8 @@ import type { ChildProcess } from 'node:child_process';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { realEnv } from '../../base/index.ts';
+import { readRootPassword } from '../../cli/root-password.ts';
 import { startRole } from './role-process.ts';
 
 export interface ServerOptions {
@@ -27,7 +29,7 @@ export interface ServerProcess {
   readonly statusPort: number;
   /** The ports of all listeners, by role. */
   readonly ports: ReadonlyMap<string, number>;
-  /** mysql://root@host:port, for mysql2. */
+  /** mysql://root@host:port, for mysql2. It has the generated password on systems that need one. */
   readonly url: string;
   /** SIGTERM and wait; removes a temporary data directory. */
   stop(): Promise<void>;
@@ -48,6 +50,7 @@ export async function startServer(options: ServerOptions = {}): Promise<ServerPr
   const status = roles.get('status');
   const host = sql?.host ?? '127.0.0.1';
   const sqlPort = sql?.port ?? 0;
+  const password = await readRootPassword(realEnv, dataDirectory);
   return {
     child,
     dataDirectory,
@@ -55,7 +58,7 @@ export async function startServer(options: ServerOptions = {}): Promise<ServerPr
     sqlPort,
     statusPort: status?.port ?? 0,
     ports: new Map([...roles].map(([role, { port = 0 }]) => [role, port])),
-    url: `mysql://root@${host}:${sqlPort}`,
+    url: `mysql://root${password === undefined ? '' : `:${password}`}@${host}:${sqlPort}`,
     stop: async () => {
       await end('SIGTERM');
       if (options.dataDirectory === undefined) await rm(dataDirectory, { recursive: true, force: true });

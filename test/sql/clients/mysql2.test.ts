@@ -206,9 +206,7 @@ test('transactions: rollback undoes, other connections see only commits, savepoi
 
 test('a connection with TLS and compression supports reset and change of user', async () => {
   const secure = await createConnection({
-    host: server.host,
-    port: server.sqlPort,
-    user: 'root',
+    uri: server.url,
     ssl: { rejectUnauthorized: false },
     compress: true,
   });
