@@ -243,7 +243,7 @@ groups:
         expr: shoal_backup_failed == 1
         labels: { severity: ticket }
         annotations:
-          summary: {{ $labels.instance }} reports that the last backup has failed
+          summary: '{{ $labels.instance }} reports that the last backup has failed'
           remedy: SHOW BACKUPS shows the reason. Run the same command again to resume the backup.
 
       - alert: ShoalManyErrors

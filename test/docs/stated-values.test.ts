@@ -164,6 +164,10 @@ test('the defaults of system variables in the manual are those of a new database
   );
 });
 
+test('an alert text that begins with a template is quoted, or YAML would read it as a mapping', () => {
+  assert.deepEqual(read('docs/deploy/alerts.yml').match(/^ *\w+: \{\{.*/gm) ?? [], []);
+});
+
 test('every alert that the manual names has a rule', () => {
   const rules = read('docs/deploy/alerts.yml');
   const named = MANUAL_PAGES.flatMap((page) => read(page).match(/(?<=`)Shoal[A-Z]\w+(?=`)/g) ?? []);
