@@ -25,7 +25,8 @@ async function temporaryDirectory(context: TestContext): Promise<string> {
 async function assembleNodeWith(context: TestContext, roles: readonly RoleName[]): Promise<RunningProcess> {
   const [port, sqlPort] = await freePorts(2);
   const server = { 'data-dir': await temporaryDirectory(context), 'sql-port': sqlPort, 'status-port': 0 };
-  const node = describeProcess('start', configSchema.parse({ server, node: { addr: `127.0.0.1:${port}` } }));
+  const settings = { server, node: { addr: `127.0.0.1:${port}` }, security: { insecure: true } };
+  const node = describeProcess('start', configSchema.parse(settings));
   const description: ProcessDescription = { ...node, roles, peers: { kind: 'pd', endpoints: [] } };
   const log = createLogger({ level: 'error' });
   const { config, memory } = memorySettings(description, realEnv.host, log);

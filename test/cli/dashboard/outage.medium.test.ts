@@ -35,7 +35,7 @@ async function statusWith(condition: string): Promise<Status> {
 }
 
 function ctlHealth(): Promise<readonly [exitCode: unknown, output: string]> {
-  const words = [SHOAL, 'ctl', '--pd', `${cluster.pd.host}:${cluster.pd.port}`, 'health'];
+  const words = [SHOAL, 'ctl', '--data-dir', cluster.pdDirectory, 'health'];
   return new Promise((resolve) => execFile(process.execPath, words, (error, out) => resolve([error?.code ?? 0, out])));
 }
 
@@ -43,6 +43,7 @@ before(async () => {
   cluster = await startCluster({
     stores: 3,
     gateways: 1,
+    tlsMode: () => 'require',
     environment: { SHOAL_BINLOG_MODE: 'off', SHOAL_HTTP_TRUSTED_PROXIES: '127.0.0.1' },
   });
   gateway = cluster.gateways[0] ?? assert.fail();
