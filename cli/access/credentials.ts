@@ -3,7 +3,7 @@
 import { createPublicKey, generateKeyPairSync, type KeyObject, X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
 import { z } from 'zod';
-import { ConfigError, type Disk, type Env, randomHex, tryOr } from '../../base/index.ts';
+import { ConfigError, type Disk, type Env, tryOr } from '../../base/index.ts';
 import type { RpcCertificates } from '../../base/rpc/index.ts';
 import { keyId, type MemberList, memberListSchema } from './member-list.ts';
 
@@ -85,9 +85,9 @@ export function removeCredentials(disk: Disk, directory: string): Promise<void> 
 }
 
 /** Replaces any former credentials. The folder appears with all its files, or not at all. */
-export async function writeCredentials({ disk, random }: Env, directory: string, all: Credentials): Promise<void> {
+export async function writeCredentials({ disk }: Env, directory: string, all: Credentials): Promise<void> {
   const folder = credentialsFolder(directory);
-  const aside = `${folder}.${randomHex(random, 4)}`;
+  const aside = `${folder}.new`;
   await disk.makeDirectory(aside);
   for (const [part, name] of Object.entries(PEM_FILES))
     await disk.replaceFile(join(aside, name), Buffer.from(all[part as keyof typeof PEM_FILES]));

@@ -5,6 +5,7 @@ import { cpSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { realEnv } from '../../../base/index.ts';
+import type { TlsMode } from '../../../base/rpc/index.ts';
 import { membersAt } from '../../../pd/rpc/index.ts';
 import { securityIn } from '../../support/cluster-access.ts';
 import { startCluster } from '../../support/cluster-process.ts';
@@ -145,4 +146,19 @@ test('a node of an open cluster needs --insecure, and three rounds with a token 
   assert.deepEqual(await c.column('SELECT COUNT(*) FROM d.t'), [rows]);
   await eventually(async () => assert.doesNotMatch(await a.ctl('health').succeeds(), /insecure/));
   await assert.rejects(membersAt(a.address, realEnv, TIMEOUT_MS), /needs a certificate/);
+});
+
+test('three rounds with tokens secure an open cluster of separate roles', async (context) => {
+  let tlsMode: TlsMode | undefined;
+  const cluster = await startCluster({ stores: 1, gateways: 1, binlogs: 1, tlsMode: () => tlsMode });
+  context.after(() => cluster.stop('SIGKILL'));
+  for (tlsMode of ['allow', 'prefer', 'require'] as const) {
+    for (const member of cluster.members) {
+      await member.end('SIGTERM');
+      await member.start();
+    }
+    await query(cluster.gateways[0]?.url ?? '', `CREATE DATABASE with_${tlsMode}`);
+  }
+  for (const { address } of [cluster.pd, ...cluster.stores, ...cluster.binlogs])
+    await assert.rejects(membersAt(address, realEnv, TIMEOUT_MS), /needs a certificate/);
 });
