@@ -44,7 +44,7 @@ export function isRevoked(credentials: Credentials): boolean {
 
 export function revokedError(directory: string): ConfigError {
   return new ConfigError(
-    `the process of ${directory} was removed from the cluster, which revoked its credentials. To add it again, use an empty --data-dir and a new token. If only its access was revoked, deleting ${credentialsFolder(directory)} is enough, and keeps its data`,
+    `${directory} belongs to a member that was removed from the cluster. To add it again, start it with an empty --data-dir and a new token. Only after \`shoal ctl access revoke\` can it keep its data: delete ${credentialsFolder(directory)}, and give it a new token`,
   );
 }
 

@@ -182,7 +182,11 @@ export async function enroll(env: Env, process: ProcessDescription, log: Logger)
     return undefined;
   }
   if (plan.kind === 'stored') return plan.credentials;
-  const credentials = await newCredentials(env, applicantOf(process), plan, log);
+  const applicant = applicantOf(process);
+  // If the directory is that of a removed store, PD's leader then revokes the new member too.
+  const identity = await readStoreIdentity(env.disk, process.directories.store);
+  const description = { ...applicant.description, storeId: identity?.storeId };
+  const credentials = await newCredentials(env, { ...applicant, description }, plan, log);
   if (plan.kind !== 'create' || credentials !== plan.unused)
     await writeCredentials(env, process.directories.data, credentials);
   return credentials;

@@ -24,7 +24,9 @@ function refusal(address: string, pass: JoinPass, authorityId: string, nowMs: nu
   if (pass.authorityId === undefined)
     return new ConfigError(`${address} refused the join secret: all members need the same --join-secret-file`);
   if (pass.authorityId !== authorityId)
-    return new ConfigError(`the join token is for another cluster than the one at ${address}. ${NEW_TOKEN}`);
+    return new ConfigError(
+      `the join token is mistyped, or for another cluster than the one at ${address}. ${NEW_TOKEN}`,
+    );
   if ((pass.expiresAtMs ?? 0) <= nowMs) return new ConfigError(`the join token has expired. ${NEW_TOKEN}`);
   return new ConfigError(
     `${address} refused the join token: it is wrong or has expired, or a member was removed after it was created. ${NEW_TOKEN}`,
@@ -48,6 +50,7 @@ async function joinAt(
     request: (peer): MembershipRequest => ({
       kind: 'join',
       proof: proofOf('applicant', pass.secret, peer),
+      authorityId: pass.authorityId,
       publicKey,
       description,
     }),

@@ -213,7 +213,7 @@ export class MemberAccess implements MembershipPolicy {
   }
 
   async #admitApplicant(
-    { proof, publicKey: encoded, description }: Extract<MembershipRequest, { kind: 'join' }>,
+    { proof, authorityId, publicKey: encoded, description }: Extract<MembershipRequest, { kind: 'join' }>,
     peer: MembershipPeer,
   ): Promise<MembershipResponse> {
     const { env, log, joinSecret } = this.#options;
@@ -224,7 +224,8 @@ export class MemberAccess implements MembershipPolicy {
     });
     const tokens = this.list.tokens.filter(({ expiresAtMs }) => expiresAtMs > env.clock.nowMs());
     const secrets = [...tokens.map((token) => token.secret), ...(shared === undefined ? [] : [shared])];
-    const secret = secrets.find((one) => isProof(proof, 'applicant', one, peer));
+    const isForThisCluster = authorityId === undefined || authorityId === authorityIdOf(this.#credentials);
+    const secret = secrets.find((one) => isForThisCluster && isProof(proof, 'applicant', one, peer));
     const publicKey = tryOr(undefined, () => decodePublicKey(encoded));
     const isRemoved = (memberId: string): boolean => this.list.removed.includes(memberId);
     if (secret === undefined || publicKey === undefined || [keyId(publicKey), this.memberId].some(isRemoved)) {

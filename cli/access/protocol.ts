@@ -11,7 +11,14 @@ import type { MembershipPeer } from '../../base/rpc/index.ts';
 import { descriptionSchema, memberListSchema } from './member-list.ts';
 
 export const requestSchema = z.discriminatedUnion('kind', [
-  z.object({ kind: z.literal('join'), proof: z.string(), publicKey: z.string(), description: descriptionSchema }),
+  z.object({
+    kind: z.literal('join'),
+    proof: z.string(),
+    /** The CA that the token names. */
+    authorityId: z.string().optional(),
+    publicKey: z.string(),
+    description: descriptionSchema,
+  }),
   /** The caller sends its list only if it knows of a change, or has seen that the digests differ. */
   z.object({ kind: z.literal('exchange'), digest: z.string(), list: memberListSchema.optional() }),
 ]);

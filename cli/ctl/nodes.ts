@@ -77,7 +77,10 @@ export async function removeNode(links: StorageAccess, address: string): Promise
   if (stores.length === 0 && member === undefined && !hadBinlog)
     throw new ConfigError(`no node has the address ${address}; \`shoal ctl stores\` lists them`);
   return {
-    store: store === undefined ? 'none' : `store ${store.storeId} is being emptied`,
+    store:
+      store === undefined
+        ? 'none'
+        : `store ${store.storeId} is being emptied, until \`shoal ctl stores\` shows it as a tombstone`,
     pdMember: member === undefined ? 'none' : 'removed',
     binlogNode: hadBinlog ? 'removed' : 'none',
   };

@@ -31,7 +31,7 @@ export const CONDITIONS = {
   'node-down': {
     severity: 'degraded',
     remedy:
-      'Restart the node, or repair its network. If it does not start, its log says why. If its disk is lost, start it with a token, `--join` and an empty directory.',
+      'Restart the node, or repair its network. If it does not start, its log says why. If its disk is lost, start it at its old address with a token, `--join` and an empty directory. If its machine is lost, add another node and run `shoal ctl node remove`.',
   },
   'store-failed': {
     severity: 'degraded',

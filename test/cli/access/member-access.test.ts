@@ -83,6 +83,7 @@ test('a token or the join secret admits a process, and nothing else does', async
   await assert.rejects(call(first, stranger.access.security), /not signed by the trusted CA/);
   await assert.rejects(join(first, { ...token, secret: '0'.repeat(48) }), /refused the join token/);
   await assert.rejects(join(first, addToken(stranger)), /for another cluster/);
+  await assert.rejects(join(first, { ...token, authorityId: '0'.repeat(32) }), /mistyped/);
   await assert.rejects(join(first, { secret: 'x'.repeat(32) }), /refused the join secret/);
   assert.equal(Object.keys(first.saved().list.members).length, 3);
 });

@@ -1,7 +1,7 @@
 /** Clusters of real processes with the default credentials: renewal, the loss of the first node, and removal. */
 
 import assert from 'node:assert/strict';
-import { cpSync, readdirSync, readFileSync } from 'node:fs';
+import { cpSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { realEnv } from '../../../base/index.ts';
@@ -74,6 +74,9 @@ test('a node joins after the loss of the first one, whose removal locks it out a
   await assert.rejects(membersAt(b.address, former, TIMEOUT_MS), /closed the connection after the handshake/);
   await Promise.all([c, d].map((site) => site.node().ready()));
   await a.node().fails(/was removed from the cluster/);
+  rmSync(join(a.directory, 'cluster-tls'), { recursive: true });
+  await a.node('--join', b.address, '--token', await c.token()).fails(/permanently removed/);
+  await eventually(async () => assert.ok(!(await b.ctl('access').succeeds()).includes(a.address)));
   await a.wipe();
   await a.node('--join', b.address, '--token', token).fails(/a member was removed after it was created/);
   await a.node('--join', b.address, '--token', await c.token()).ready();
