@@ -205,6 +205,7 @@ export async function runHaproxy(): Promise<number> {
   const cluster = await startCluster({
     stores: 1,
     gateways: 2,
+    tlsMode: () => 'require',
     sqlArguments: ['--proxy-protocol-networks', `${PROXY}/32`],
     environment: { SHOAL_SERVER_GRACEFUL_WAIT_S: '3', SHOAL_SERVER_DRAIN_S: '5', SHOAL_BINLOG_MODE: 'off' },
   });

@@ -99,7 +99,7 @@ export async function startSingleServer(checkout?: string): Promise<Target> {
 
 /** Starts the processes that docs/operate/tikv.md names: one gateway and one binlog node. */
 export async function startSmallCluster(): Promise<Target> {
-  const cluster = await startCluster({ stores: 1, gateways: 1, binlogs: 1 });
+  const cluster = await startCluster({ stores: 1, gateways: 1, binlogs: 1, tlsMode: () => 'require' });
   return {
     port: cluster.gateways[0]?.port ?? 0,
     crash: async () => {
