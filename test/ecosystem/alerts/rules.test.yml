@@ -19,6 +19,7 @@ tests:
       - { series: 'shoal_health_problems{instance="pd-1", condition="replica-down", store="4"}', values: '1x800' }
       - { series: 'shoal_health_problems{instance="pd-1", condition="replica-missing", store=""}', values: '1x800' }
       - { series: 'shoal_health_problems{instance="pd-1", condition="disk-slow", store="4"}', values: '1x800' }
+      - { series: 'shoal_health_problems{instance="pd-1", condition="store-starved", store="4"}', values: '1x800' }
       # Store 4 has an alert of its own.
       - { series: 'shoal_store_reconnecting{instance="a", store="4"}', values: '1x800' }
       - { series: 'shoal_store_reconnecting{instance="a", store="5"}', values: '1x800' }
@@ -77,6 +78,7 @@ tests:
           - { labels: '{alertname="ShoalReplicasDown"}', value: 1 }
           - { labels: '{alertname="ShoalReplicasMissing"}', value: 1 }
           - { labels: '{alertname="ShoalDiskSlowerThanOthers"}', value: 1 }
+          - { labels: '{alertname="ShoalStoreStarved"}', value: 1 }
           - { labels: '{alertname="ShoalStoreUnreachable"}', value: 1 }
           - { labels: '{alertname="ShoalRegionWithoutMajority"}', value: 1 }
           - { labels: '{alertname="ShoalDiskNearlyFull"}', value: 2 }
@@ -119,6 +121,7 @@ tests:
       - { series: 'shoal_health_problems{instance="pd-1", condition="replica-down", store=""}', values: '0x800' }
       - { series: 'shoal_health_problems{instance="pd-1", condition="replica-missing", store=""}', values: '0x800' }
       - { series: 'shoal_health_problems{instance="pd-1", condition="disk-slow", store=""}', values: '0x800' }
+      - { series: 'shoal_health_problems{instance="pd-1", condition="store-starved", store=""}', values: '0x800' }
       - { series: 'shoal_store_reconnecting{instance="a", store="4"}', values: '0x800' }
       - { series: 'shoal_disk_free_bytes{instance="a"}', values: '400000000000-1000x800' }
       - { series: 'shoal_pd_disk_full{instance="pd-1"}', values: '0x800' }

@@ -105,9 +105,8 @@ class Prometheus {
 /** Checks that every metric in the rules is exported by some process. */
 async function isAllTold(prometheus: Prometheus): Promise<void> {
   const names = new Set((await readFile(RULES, 'utf8')).match(/\bshoal_[a-z_]+\b/g));
-  // These metrics are absent, because there is no log backup, no running channel, and there have been no errors.
-  for (const absent of ['shoal_backup_log_lag_seconds', 'shoal_replication_lag_seconds', 'shoal_sql_errors'])
-    names.delete(absent);
+  // These metrics are absent, because there is no running channel, and there have been no errors.
+  for (const absent of ['shoal_replication_lag_seconds', 'shoal_sql_errors']) names.delete(absent);
   const endMs = Date.now() + FIRING_TIMEOUT_MS;
   for (const name of names)
     while ((await prometheus.query(`count(${name})`, '')).size === 0) {
@@ -122,7 +121,7 @@ async function refused(connection: Connection, sql: string): Promise<void> {
 
 async function clusterIsWatched(): Promise<void> {
   const data = await mkdtemp(join(tmpdir(), 'shoal-watched-'));
-  const playground = await PlaygroundProcess.start(['--data-dir', data, ...PARTS]);
+  const playground = await PlaygroundProcess.start(['--data-dir', join(data, 'playground'), ...PARTS]);
   const prometheus = await Prometheus.start(playground.parts.map(({ host, statusPort }) => `${host}:${statusPort}`));
   const kill = async ({ pid }: PlaygroundPart): Promise<void> => {
     process.kill(pid, 'SIGKILL');
@@ -136,6 +135,7 @@ async function clusterIsWatched(): Promise<void> {
     await connection.query('ALTER TABLE d.t SET TIFLASH REPLICA 1');
     const source = `SOURCE_HOST = '${host}', SOURCE_PORT = ${port}, SOURCE_USER = 'nobody', SOURCE_SSL = 1`;
     await connection.query(`CHANGE REPLICATION SOURCE TO ${source}`);
+    await connection.query(`BACKUP LOGS TO 'local://${join(data, 'backup')}'`);
     await isAllTold(prometheus);
     await prometheus.isQuiet();
 
