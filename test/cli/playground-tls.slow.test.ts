@@ -63,9 +63,10 @@ test('a binlog node without a certificate cannot join', async () => {
   const flags = [`--addr=127.0.0.1:${port}`, '--status-port=0', '--insecure', `--data-dir=${join(directory, 'extra')}`];
   const node = spawn(process.execPath, [mainScript, 'binlog', ...pd, ...flags]);
   const exited = once(node, 'exit');
-  const lines = [node.stdout, node.stderr].map((input) => once(createInterface({ input }), 'line'));
-  const [firstLine] = await Promise.race(lines);
+  const log: string[] = [];
+  for await (const line of createInterface({ input: node.stderr })) if (log.push(line) === 2) break;
   node.kill();
   await exited;
-  assert.match(String(firstLine), /if it uses TLS, this process needs a certificate/);
+  assert.match(log[0] ?? '', /This process is insecure/);
+  assert.match(log[1] ?? '', /if it uses TLS, this process needs a certificate/);
 });
