@@ -75,7 +75,8 @@ test('a node joins after the loss of the first one, whose removal locks it out a
   await Promise.all([c, d].map((site) => site.node().ready()));
   await a.node().fails(/was removed from the cluster/);
   rmSync(join(a.directory, 'cluster-tls'), { recursive: true });
-  await a.node('--join', b.address, '--token', await c.token()).fails(/permanently removed/);
+  // Either PD refuses its store first, or PD's leader revokes it.
+  await a.node('--join', b.address, '--token', await c.token()).fails(/permanently removed|was removed from/);
   await eventually(async () => assert.ok(!(await b.ctl('access').succeeds()).includes(a.address)));
   await a.wipe();
   await a.node('--join', b.address, '--token', token).fails(/a member was removed after it was created/);
