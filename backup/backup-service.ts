@@ -302,7 +302,7 @@ export class BackupService implements Backups {
     const wantsEnd = options.until === 'end' || (options.until === undefined && options.backupMs === undefined);
     if (wantsEnd && (await this.#binlogShipper?.catchUp(target, () => options.checkInterrupted())) === false)
       warn('the binlog backup is failing, so the target may lack the latest commits');
-    for (let history = await readHistory(target); ; ) {
+    for (let history = await readHistory(target); ;) {
       report('checking the backup');
       const plan = await planRestore(target, history, request);
       const { manifest, log, warnings } = plan;

@@ -120,7 +120,7 @@ export class BlockWriter {
 
   async addPackedRows(rows: PackedRows): Promise<void> {
     const base = this.#baseBackupBlocks;
-    for (let from = 0; from < rows.count; ) {
+    for (let from = 0; from < rows.count;) {
       if (base !== undefined && rowCrossesBlockBoundary(rows, from, base)) await this.#flush(BLOCK_KIND.pairs);
       const to =
         base?.nextBoundary === undefined ? rows.count : firstRowAtOrAfterKey(rows, from, base.nextBoundary.bytes);
@@ -336,7 +336,7 @@ export class BlockReader {
 /** Decodes the pairs of a block. The values are copied. */
 export function pairsOf(contents: Buffer): KvPair[] {
   const pairs: KvPair[] = [];
-  for (let at = 0; at < contents.length; ) {
+  for (let at = 0; at < contents.length;) {
     const key = at + PAIR_HEADER_BYTES;
     const value = key + contents.readUInt32BE(at);
     const end = value + contents.readUInt32BE(at + 4);

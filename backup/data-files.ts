@@ -84,7 +84,7 @@ export class DataFiles {
     const release = this.#snapshot.hold();
     try {
       await this.#workers.run(this.#plan.ranges, this.#job.concurrency, async (planned) => {
-        for (let range: PlannedRange | undefined = planned; range !== undefined; ) {
+        for (let range: PlannedRange | undefined = planned; range !== undefined;) {
           const existing = await this.#existingFileIndex(range);
           const written: WrittenFile = existing === undefined ? await this.#writeFile(range) : { index: existing };
           const { blocks, ...summary } = written.index;

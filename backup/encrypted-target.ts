@@ -52,7 +52,7 @@ function segmentReader(
   const read: TargetReader['read'] = async (at, length, into) => {
     const end = Math.max(at, Math.min(at + length, bytes));
     const result = into?.subarray(0, end - at) ?? Buffer.alloc(end - at);
-    for (let from = at; from < end; ) {
+    for (let from = at; from < end;) {
       const index = Math.floor(from / SEGMENT_BYTES);
       if (cached?.index !== index) cached = { index, contents: await load(index) };
       from += cached.contents.copy(result, from - at, from % SEGMENT_BYTES);
@@ -165,7 +165,7 @@ export class EncryptedTarget implements BackupTarget {
     };
     return {
       append: async (bytes) => {
-        for (let at = 0; at < bytes.length; ) {
+        for (let at = 0; at < bytes.length;) {
           if (used === SEGMENT_BYTES) await flush(false);
           const part = bytes.subarray(at, at + SEGMENT_BYTES - used);
           segment.set(part, used);
@@ -198,7 +198,7 @@ export class EncryptedTarget implements BackupTarget {
     if (at > sizeOf(file)) throw new BackupError(`${this.url}: a part of ${name} is missing: start a new backup`);
     const cipher = this.#key.cipherFor(name);
     const bytes = Buffer.concat(parts);
-    for (let done = 0; done < bytes.length; ) {
+    for (let done = 0; done < bytes.length;) {
       const [index, offset] = [Math.floor((at + done) / SEGMENT_BYTES), (at + done) % SEGMENT_BYTES];
       const part = bytes.subarray(done, done + SEGMENT_BYTES - offset);
       const old = file.lastWritten?.index === index ? file.lastWritten.contents : await this.#readSegment(file, index);

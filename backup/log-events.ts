@@ -16,7 +16,7 @@ export async function* eventsOf(
   name: string,
   chunkBytes = CHUNK_BYTES,
 ): AsyncGenerator<Buffer> {
-  for (let at = from; at < end; ) {
+  for (let at = from; at < end;) {
     let piece = await reader.read(at, Math.min(chunkBytes, end - at));
     const first = piece.length < HEADER_BYTES ? 0 : piece.readUInt32LE(EVENT_LENGTH_OFFSET);
     if (first > piece.length && at + first <= end) piece = await reader.read(at, first);

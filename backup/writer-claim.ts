@@ -158,7 +158,7 @@ async function isRenewed(
   { checkInterrupted }: ClaimOptions,
 ): Promise<boolean> {
   if (renewedMs === undefined || physicalMsOf(await storage.currentTs()) - renewedMs > RECENT_MS) return false;
-  for (const endMs = env.clock.monotonicMs() + SILENCE_MS; env.clock.monotonicMs() < endMs; ) {
+  for (const endMs = env.clock.monotonicMs() + SILENCE_MS; env.clock.monotonicMs() < endMs;) {
     checkInterrupted?.();
     await pause(env.timers, POLL_MS);
     if ((await readClaim(target))?.token !== token) return true;

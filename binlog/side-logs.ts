@@ -63,7 +63,7 @@ class SecondaryLogWriter {
 
   async #run(): Promise<void> {
     const { logger, env, others } = this.#options;
-    for (let isLogged = false; !this.#isClosed; ) {
+    for (let isLogged = false; !this.#isClosed;) {
       try {
         if (this.hasLostHistory && others !== undefined) await this.#copyLogFromPeer(others);
         const pipeline = await this.#open();

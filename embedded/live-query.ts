@@ -126,7 +126,7 @@ export class RunningLiveQuery<Row> implements LiveQuery<Row> {
     this.#execution ??= this.#start();
     const execution = this.#execution;
     try {
-      for (let seen: LiveResult<Row> | undefined; this.#subscribers.has(subscriber); ) {
+      for (let seen: LiveResult<Row> | undefined; this.#subscribers.has(subscriber);) {
         if (execution.latest !== undefined && execution.latest !== seen) yield (seen = execution.latest);
         else if (this.#hasEnded) return;
         else {

@@ -55,7 +55,7 @@ async function keyRanges({ target, table }: TablePair): Promise<{ ranges: string
   const select = `SELECT ${table.key.map(selectExpression).join(', ')} FROM ${sqlName(table)}`;
   const [last = []] = await target.rawRows(`${select} ${keyOrder(table, 'DESC')} LIMIT 1`);
   const ranges: string[] = [];
-  for (let from = 'TRUE'; ; ) {
+  for (let from = 'TRUE'; ;) {
     const [end] = await target.rawRows(`${select} WHERE ${from} ${keyOrder(table)} LIMIT ${ROWS_PER_RANGE}, 1`);
     ranges.push(`${from} AND ${compareKey(table, '<=', end ?? last)}`);
     from = compareKey(table, '>', end ?? last);

@@ -44,7 +44,7 @@ export async function visitChanges(
   // A source that is a replica also passes on the transactions of other servers.
   let isApplied = false;
   for (const file of files.slice(files.indexOf(since.file))) {
-    for (let from = file === since.file ? since.offset : FIRST_EVENT_OFFSET; ; ) {
+    for (let from = file === since.file ? since.offset : FIRST_EVENT_OFFSET; ;) {
       const events = await target.rows(
         `SHOW BINLOG EVENTS IN ${quoteString(file)} FROM ${from} LIMIT ${EVENTS_PER_QUERY}`,
       );

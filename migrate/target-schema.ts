@@ -211,7 +211,7 @@ async function createInDependencyOrder(
   programs: readonly StoredProgramOrView[],
 ): Promise<readonly MigrationProblem[]> {
   const problems: MigrationProblem[] = [];
-  for (let pending = programs; ; ) {
+  for (let pending = programs; ;) {
     const waiting = new Map<StoredProgramOrView, ServerError>();
     for (const program of pending) {
       const error = await createAndReportWarnings(migration, program);

@@ -278,9 +278,7 @@ export interface AlterTable extends SourceSpan {
 }
 
 export type ColumnPosition =
-  | { readonly kind: 'first' }
-  | { readonly kind: 'after'; readonly column: Identifier }
-  | undefined;
+  { readonly kind: 'first' } | { readonly kind: 'after'; readonly column: Identifier } | undefined;
 
 interface PositionedColumn {
   readonly column: ColumnDefinition;
@@ -411,8 +409,7 @@ export interface DropView extends SourceSpan {
 
 /** 'user'@'host', or CURRENT_USER. */
 export type AccountName =
-  | { readonly kind: 'account'; readonly user: string; readonly host: string }
-  | { readonly kind: 'current-user' };
+  { readonly kind: 'account'; readonly user: string; readonly host: string } | { readonly kind: 'current-user' };
 
 /** CREATE PROCEDURE, FUNCTION, TRIGGER, EVENT. */
 export interface CreateProgram extends SourceSpan {

@@ -115,8 +115,7 @@ export type Declaration =
     };
 
 export type ConditionValue =
-  | { readonly kind: 'errno'; readonly errno: number }
-  | { readonly kind: 'sqlstate'; readonly sqlState: string };
+  { readonly kind: 'errno'; readonly errno: number } | { readonly kind: 'sqlstate'; readonly sqlState: string };
 
 export type HandlerCondition =
   | ConditionValue

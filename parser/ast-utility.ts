@@ -165,8 +165,7 @@ export interface ShowStatement extends SourceSpan {
 }
 
 export type ShowFilter =
-  | { readonly kind: 'like'; readonly pattern: string }
-  | { readonly kind: 'where'; readonly condition: Expression };
+  { readonly kind: 'like'; readonly pattern: string } | { readonly kind: 'where'; readonly condition: Expression };
 
 /** The SHOW statements that consist only of keywords. If one is a prefix of another, the longer comes first. */
 export const ARGUMENTLESS_SHOW_FORMS = [

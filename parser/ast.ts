@@ -447,9 +447,7 @@ export interface WeightStringFunction extends SourceSpan {
 }
 
 export type JsonOnEmptyOrError =
-  | { readonly kind: 'null' }
-  | { readonly kind: 'error' }
-  | { readonly kind: 'default'; readonly value: Expression };
+  { readonly kind: 'null' } | { readonly kind: 'error' } | { readonly kind: 'default'; readonly value: Expression };
 
 /** JSON_VALUE(document, path RETURNING type … ON EMPTY … ON ERROR). */
 export interface JsonValueFunction extends SourceSpan {

@@ -882,6 +882,4 @@ export const EXTENSION_WORDS = [
 ] as const;
 
 export type Keyword =
-  | (typeof RESERVED_WORDS)[number]
-  | (typeof NONRESERVED_WORDS)[number]
-  | (typeof EXTENSION_WORDS)[number];
+  (typeof RESERVED_WORDS)[number] | (typeof NONRESERVED_WORDS)[number] | (typeof EXTENSION_WORDS)[number];

@@ -84,7 +84,7 @@ export class LiteralInsertRows {
     const starts: number[] = [];
     let width = 0;
     let end = from;
-    for (let start = skipBlanks(source, from); ; ) {
+    for (let start = skipBlanks(source, from); ;) {
       const found = reader.read(start, undefined);
       if (found === NO_MATCH || (starts.length > 0 && found !== width)) break;
       width = found;

@@ -21,7 +21,7 @@ const CREDENTIAL_STATEMENTS: ReadonlySet<string> = new Set(['GRANT', 'CHANGE', '
 
 /** Returns the tokens of each statement. */
 export function* statementTokens(source: string, mode: ParserMode): Generator<TokenList> {
-  for (let from = 0; from < source.length; ) {
+  for (let from = 0; from < source.length;) {
     const tokens = tokenize(source, from, mode);
     yield tokens;
     from = Math.max(tokens.nextStatement, from + 1);

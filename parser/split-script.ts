@@ -91,7 +91,7 @@ export class ScriptSplitter {
   /** Yields the items that end in the lines which these bytes complete. Throws ExpectedError for a huge statement. */
   *write(bytes: Uint8Array): Generator<ScriptItem> {
     const source = sourceOf(bytes);
-    for (let from = 0; from < source.length; ) {
+    for (let from = 0; from < source.length;) {
       const end = source.indexOf('\n', from) + 1 || source.length;
       if (this.#statementText.length + this.#unscannedText.length + end - from > MAX_STATEMENT_BYTES)
         throw new ExpectedError(
@@ -123,7 +123,7 @@ export class ScriptSplitter {
 
   *#scan(line: string): Generator<ScriptItem> {
     this.#line++;
-    for (let at = 0; at < line.length; ) {
+    for (let at = 0; at < line.length;) {
       if (this.#quoteOrCommentEnd !== undefined) at = this.#skipQuoteOrComment(line, at, this.#quoteOrCommentEnd);
       else if (this.#statementStart === undefined) at = yield* this.#scanBeforeStatement(line, at);
       else at = yield* this.#scanStatement(line, at);

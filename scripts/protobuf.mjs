@@ -184,7 +184,7 @@ function extensionTables(files) {
   }
   const extended = new Set();
   const isExtended = ({ number, typeName }) => number >= FIRST_EXTENSION_FIELD || extended.has(typeName);
-  for (let known = -1; known < extended.size; ) {
+  for (let known = -1; known < extended.size;) {
     known = extended.size;
     for (const [name, fields] of messages) if (fields.some(isExtended)) extended.add(name);
   }

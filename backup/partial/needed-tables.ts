@@ -63,7 +63,7 @@ export class NeededTables {
 
   private constructor(wanted: readonly ObjectName[], moves: readonly TableMove[]) {
     this.#tableNameKeys = new Set(wanted.map(keyOf));
-    for (let size = 0; size < this.#tableNameKeys.size; ) {
+    for (let size = 0; size < this.#tableNameKeys.size;) {
       size = this.#tableNameKeys.size;
       for (const { from, to } of moves) if (this.has(to)) this.#tableNameKeys.add(keyOf(from));
     }

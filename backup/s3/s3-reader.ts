@@ -69,7 +69,7 @@ export class S3Reader implements TargetReader {
   async read(at: number, length: number, into?: Buffer): Promise<Buffer> {
     const end = Math.min(at + length, this.bytes);
     const parts: Buffer[] = [];
-    for (let from = at; from < end; ) {
+    for (let from = at; from < end;) {
       const number = Math.floor(from / READ_WINDOW_BYTES);
       const start = number * READ_WINDOW_BYTES;
       const part = (await this.#cachedReadWindow(number)).subarray(from - start, end - start);

@@ -80,7 +80,7 @@ export class S3Writer implements TargetWriter {
   }
 
   async append(bytes: Uint8Array): Promise<void> {
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       this.#part ??= this.#nextPart();
       at += this.#part.add(bytes.subarray(at));
       if (this.#part.used === this.#part.memory.length) await this.#sendPart(this.#part);

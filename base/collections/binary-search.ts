@@ -6,7 +6,7 @@
  */
 export function partitionPoint(from: number, to: number, isBefore: (index: number) => boolean): number {
   let low = from;
-  for (let high = to; low < high; ) {
+  for (let high = to; low < high;) {
     const middle = Math.floor((low + high) / 2);
     if (isBefore(middle)) low = middle + 1;
     else high = middle;

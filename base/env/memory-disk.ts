@@ -31,7 +31,7 @@ class MemoryFile implements FileImage {
     const end = Math.min(this.size, offset + length);
     if (end - offset <= ZEROS.byteLength && !this.#hasPages(offset, end)) return ZEROS.subarray(0, end - offset);
     const result = new Uint8Array(Math.max(0, end - offset));
-    for (let at = offset; at < end; ) {
+    for (let at = offset; at < end;) {
       const inPage = at % PAGE_BYTES;
       const count = Math.min(PAGE_BYTES - inPage, end - at);
       const page = this.pages.get((at - inPage) / PAGE_BYTES);
@@ -50,7 +50,7 @@ class MemoryFile implements FileImage {
   write(offset: number, buffers: readonly Uint8Array[]): void {
     let at = offset;
     for (const buffer of buffers) {
-      for (let done = 0; done < buffer.byteLength; ) {
+      for (let done = 0; done < buffer.byteLength;) {
         const inPage = at % PAGE_BYTES;
         const count = Math.min(PAGE_BYTES - inPage, buffer.byteLength - done);
         this.#writablePage((at - inPage) / PAGE_BYTES).set(buffer.subarray(done, done + count), inPage);

@@ -6,14 +6,7 @@ import type { MemoryPlan } from './memory-plan.ts';
 
 /** The parts as users see them. They do not overlap, so their sum is the memory of the server. */
 export type MemoryPartName =
-  | 'heap'
-  | 'statements'
-  | 'range_cache'
-  | 'block_cache'
-  | 'write_buffers'
-  | 'helpers'
-  | 'columnar'
-  | 'other';
+  'heap' | 'statements' | 'range_cache' | 'block_cache' | 'write_buffers' | 'helpers' | 'columnar' | 'other';
 
 export interface MemoryUse {
   readonly part: MemoryPartName;

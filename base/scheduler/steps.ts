@@ -18,7 +18,7 @@ const PAUSE_FRACTION = 1 / 4;
 const ITEMS_PER_STEP = 64;
 
 export function* forEachInSteps<T>(items: readonly T[], visit: (item: T, at: number) => void): Steps<void> {
-  for (let at = 0; at < items.length; ) {
+  for (let at = 0; at < items.length;) {
     visit(items[at] as T, at);
     if (++at % ITEMS_PER_STEP === 0) yield;
   }

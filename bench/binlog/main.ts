@@ -167,7 +167,7 @@ async function runLarge(translator: Translator, files: TemporaryFiles, sizeBytes
   const startTs = composeTs(1_800_000_000_000, 0);
   const commitTs = composeTs(1_800_000_000_001, 0);
   let rows = 0;
-  for (let made = 0; made < sizeBytes; ) {
+  for (let made = 0; made < sizeBytes;) {
     const page = Array.from({ length: PAGE }, (): CommittedChange => {
       const id = ++rows;
       const values = columns.slice(1).map(([name, , value]) => (name === 'note' ? LARGE_VALUE : value(id)));

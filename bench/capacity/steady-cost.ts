@@ -77,7 +77,7 @@ export async function steadyCostOf(
 ): Promise<SteadyCost> {
   const beganMs = performance.now();
   await Promise.all([warmUp(cluster, minSeconds), warmUp(server, minSeconds)]);
-  for (let rounds: ComparedRound[] = []; ; ) {
+  for (let rounds: ComparedRound[] = []; ;) {
     const [round, single] = await Promise.all([measureRound(cluster, seconds), measureRound(server, seconds)]);
     const last = { ...round, single, cpuRatio: round.micros / single.micros };
     rounds = [...rounds.slice(-2), last];

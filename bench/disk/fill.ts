@@ -107,7 +107,7 @@ async function loadAndKill(
   await connection.end();
   const startedAt = performance.now();
   const clients = Array.from({ length: plan.clients }, () => loader.runClient(server.url));
-  for (let peakMb = 0, nextReportBytes = GB, isDone = false; !isDone; ) {
+  for (let peakMb = 0, nextReportBytes = GB, isDone = false; !isDone;) {
     await delay(SAMPLE_MS);
     const seconds = (performance.now() - startedAt) / 1000;
     peakMb = Math.max(peakMb, privateMb(server.child.pid ?? 0) ?? 0);
@@ -128,7 +128,7 @@ async function countBadRows(url: string, { checksums, acknowledged }: Loader): P
   const page = `SELECT id, n, CRC32(body) AS crc FROM fill.t WHERE id > ? ORDER BY id LIMIT ${ROWS_PER_PAGE}`;
   const foundByStatement = new Map(acknowledged.map((first) => [first, 0]));
   let bad = 0;
-  for (let after: Buffer | undefined = Buffer.alloc(16); after !== undefined; ) {
+  for (let after: Buffer | undefined = Buffer.alloc(16); after !== undefined;) {
     const [rows]: [RowDataPacket[], unknown] = await connection.query<RowDataPacket[]>(page, [after]);
     for (const { id, n, crc } of rows) {
       const first = n - (n % ROWS_PER_INSERT);

@@ -53,7 +53,7 @@ function cpuOf({ target }: Application): number {
 }
 
 async function warmUp(application: Application, requests: readonly Request[], seconds: number): Promise<void> {
-  for (const end = cpuOf(application) + 1e6 * seconds; cpuOf(application) < end; )
+  for (const end = cpuOf(application) + 1e6 * seconds; cpuOf(application) < end;)
     for (const request of requests) await sendForSlice(application, request);
   await untilAtRest(application.target.pid);
 }

@@ -34,7 +34,7 @@ function handle({ node, storage }: Peer): Ready {
 }
 
 function settle(peers: readonly Peer[]): void {
-  for (let moved = true; moved; ) {
+  for (let moved = true; moved;) {
     moved = false;
     for (const peer of peers) {
       while (peer.node.hasReady()) {

@@ -79,7 +79,7 @@ async function start(directory: string): Promise<void> {
 }
 
 async function split(): Promise<void> {
-  for (let made = 1; made < regions; ) {
+  for (let made = 1; made < regions;) {
     const count = Math.min(SPLITS_AT_ONCE, regions - made);
     await until(() => leaderOf(FIRST_REGION) !== undefined);
     const splits = Array.from(

@@ -50,7 +50,7 @@ async function runRound(side: Side, operation: Operation, roundMs: number): Prom
   const cpuNow = (): number => defined(cpuMicros(target.pid), '/proc has the CPU time of the server');
   const before = cpuNow();
   while (cpuNow() - before < roundMs * 1000) {
-    for (const endMs = performance.now() + CPU_POLL_MS; performance.now() < endMs; ) await runNext(side, operation);
+    for (const endMs = performance.now() + CPU_POLL_MS; performance.now() < endMs;) await runNext(side, operation);
   }
   return (cpuNow() - before) / (side.turn - firstTurn);
 }

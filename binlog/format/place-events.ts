@@ -16,7 +16,7 @@ import {
 /** Fills in the positions and checksums of the events, which start at `position`. Returns the position after them. */
 export function assignEventPositions(events: Buffer, position: number): number {
   let end = position;
-  for (let at = 0; at < events.length; ) {
+  for (let at = 0; at < events.length;) {
     const length = events.readUInt32LE(at + EVENT_LENGTH_OFFSET);
     end += length;
     events.writeUInt32LE(end % POSITION_WRAP, at + EVENT_POSITION_OFFSET);

@@ -66,7 +66,7 @@ export function taggedGtidBody(event: GtidEvent): Uint8Array {
     ];
   };
   // Two of the integers depend on the size of the body. It only grows from one attempt to the next, by at most their lengths.
-  for (let size = 0; ; ) {
+  for (let size = 0; ;) {
     const body = encode(size);
     if (body.length === size) return Uint8Array.from(body);
     size = body.length;

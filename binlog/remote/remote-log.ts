@@ -210,7 +210,7 @@ export class RemoteLog implements BinaryLog {
     if (!(await this.#hasBinlogStarted())) throw sqlErrors.sourceFatalErrorReadingBinlog('Binary log is not open');
     const { clock, timers } = this.#options;
     const sent = new DumpPosition(request);
-    for (let next = request, giveUpAtMs = 0, failures = 0; ; ) {
+    for (let next = request, giveUpAtMs = 0, failures = 0; ;) {
       const [before, count, beganMs] = [sent.place, sent.eventCount, clock.monotonicMs()];
       try {
         await this.#dumpFrom(await this.#connectedNode(), next, sent, client);

@@ -181,7 +181,7 @@ export class Dump {
   async #sendEvents(events: Buffer, position: number): Promise<void> {
     const { files, client, request } = this.#options;
     const { gtids } = request;
-    for (let at = 0; at < events.length && !client.isGone; ) {
+    for (let at = 0; at < events.length && !client.isGone;) {
       const event = events.subarray(at, at + events.readUInt32LE(at + EVENT_LENGTH_OFFSET));
       const knownBytes = gtids === undefined ? 0 : skippableTransactionBytes(event, gtids);
       if (gtids !== undefined && knownBytes > 0) {

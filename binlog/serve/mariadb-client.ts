@@ -41,7 +41,7 @@ export function wrapDumpClient({ isMariaDb, checksum, filterStatement }: DumpReq
 
 function replaceCollations(bytes: Buffer): void {
   const end = STATUS_AT + bytes.readUInt16LE(STATUS_LENGTH_AT);
-  for (let at = STATUS_AT; at < end; ) {
+  for (let at = STATUS_AT; at < end;) {
     const code = bytes[at++] ?? 0;
     if (code === STATUS_VARIABLE_CODE.collations) {
       for (let i = 0; i < 3; i++) bytes.writeUInt16LE(mariaDbCollation(bytes.readUInt16LE(at + 2 * i)), at + 2 * i);

@@ -199,7 +199,7 @@ export class SharedBackend implements Backend {
     first: ChangeSource,
     options: Partial<TableChangesOptions>,
   ): AsyncGenerator<Change | TableChange> {
-    for (let source = first, { from } = first; ; ) {
+    for (let source = first, { from } = first; ;) {
       try {
         for await (const change of source.stream()) {
           from = change.token;

@@ -78,7 +78,7 @@ class WeightRankAbbreviator {
 
   #abbreviateAnyText(text: string, from: number): number {
     const weights: number[] = [];
-    for (let at = from; at < text.length && weights.length < ABBREVIATION_DIGITS + WEIGHTS_IN_FRACTION; ) {
+    for (let at = from; at < text.length && weights.length < ABBREVIATION_DIGITS + WEIGHTS_IN_FRACTION;) {
       const codePoint = text.codePointAt(at) as number;
       at += codePoint > 0xffff ? 2 : 1;
       for (const weight of this.#weightsOf(codePoint)) weights.push(weight);

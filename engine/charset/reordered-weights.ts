@@ -32,7 +32,7 @@ function ideographWeights({ ideographs, ideographRuns }: Reordering): Uint16Arra
   const codePoints = ideographs === 'pinyin' ? pinyinCodePoints() : kanjiCodePoints();
   const weights = new Uint16Array(CODE_POINT_LIMIT);
   const reader = new ByteReader(Buffer.from(ideographRuns, 'base64'));
-  for (let at = 0, weight = 0; !reader.atEnd; ) {
+  for (let at = 0, weight = 0; !reader.atEnd;) {
     const end = at + reader.uvarintNumber();
     for (weight += Number(reader.varint()); at < end; at++) weights[codePoints[at]!] = weight++;
   }

@@ -100,7 +100,7 @@ export function withUnmappedCodes(name: string, known: Codec): Codec {
 
   const decodeByCode = (bytes: Uint8Array, characterAt: typeof knownAt): string | undefined => {
     let text = '';
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const next = characterAt(bytes, at) ?? ownCodeAt(bytes, at);
       if (next === undefined) return undefined;
       text += next.text;

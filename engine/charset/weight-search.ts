@@ -31,7 +31,7 @@ export function weightSearch(weightsOf: (codePoint: number) => Weights): Substri
     for (let i = 1; i < length; i++) fallbacks[i] = matchedWith(wanted[i]!, fallbacks[i - 1]!);
     /** A ring with the offsets of the characters that begin with the latest weights. */
     const starts = new Int32Array(length);
-    for (let at = from, matched = 0, read = 0; at < text.length; ) {
+    for (let at = from, matched = 0, read = 0; at < text.length;) {
       const codePoint = text.codePointAt(at)!;
       const weights = searchedWeights(codePoint);
       for (let i = 0; i < weights.length; i++) {

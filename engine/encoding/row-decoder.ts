@@ -257,7 +257,7 @@ export class RowDecoder {
 
   #appendColumn(vector: Datum[], i: number, { bytes, places, count }: PackedRows, zone: TimeZone): void {
     const layout = this.#layouts[i] as ValueLayout;
-    for (let row = 0; row < count; ) {
+    for (let row = 0; row < count;) {
       const found = locateColumnValues(
         bytes,
         places,

@@ -256,7 +256,7 @@ function coveringGridCells(x: Interval, y: Interval): readonly [readonly Interva
 /** Cuts an interval before each multiple of `step`, as far as the precision of a double allows. */
 function splitInterval([low, high]: Interval, step: number): readonly Interval[] {
   const parts: Interval[] = [];
-  for (let start = low; ; ) {
+  for (let start = low; ;) {
     const next = (Math.floor(start / step) + 1) * step;
     if (next > high || next <= start) return [...parts, [start, high]];
     parts.push([start, nextSmallerDouble(next)]);

@@ -88,14 +88,7 @@ function fromJsts(geometry: JstsGeometry): Shape {
 }
 
 export type Relation =
-  | 'contains'
-  | 'crosses'
-  | 'disjoint'
-  | 'equals'
-  | 'intersects'
-  | 'overlaps'
-  | 'touches'
-  | 'within';
+  'contains' | 'crosses' | 'disjoint' | 'equals' | 'intersects' | 'overlaps' | 'touches' | 'within';
 
 /**
  * The standard does not define relations for geometry collections, so a collection is treated as the union of its

@@ -83,7 +83,7 @@ export class ChunkedJoin implements Operator {
     const returnsPairs = kind === 'inner' || kind === 'left';
     const options: JoinOptions = { ...this.#options, kind: kind === 'left' ? 'inner' : kind };
     let start = 0;
-    for (const rows = this.#leftBatchReader(); ; ) {
+    for (const rows = this.#leftBatchReader(); ;) {
       const batch = await rows();
       if (batch === null) return;
       const matched = this.#matchedLeftRows.slice(start, batch.length);
@@ -122,7 +122,7 @@ export class ChunkedJoin implements Operator {
     const { kind } = this.#options;
     if (kind === 'inner') return;
     let start = 0;
-    for (const rows = this.#leftBatchReader(); ; ) {
+    for (const rows = this.#leftBatchReader(); ;) {
       const batch = await rows();
       if (batch === null) return;
       const matched = this.#matchedLeftRows.slice(start, batch.length);

@@ -46,7 +46,7 @@ export class TimeSlicer {
   }
 
   #selectFrom(predicate: CompiledPredicate, batch: Batch, from: number, passing: number[]): ValueOrPromise<Selection> {
-    for (let start = from; start < batch.length; ) {
+    for (let start = from; start < batch.length;) {
       const end = Math.min(batch.length, start + this.nextBatchSize());
       for (const row of predicate.select(sliceBatch(batch, start, end), this.#context)) passing.push(start + row);
       start = end;

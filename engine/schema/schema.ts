@@ -16,12 +16,7 @@ import type { PartitioningInfo } from './partitioning.ts';
  * time.
  */
 export type SchemaState =
-  | 'none'
-  | 'delete-only'
-  | 'write-only'
-  | 'write-reorganization'
-  | 'delete-reorganization'
-  | 'public';
+  'none' | 'delete-only' | 'write-only' | 'write-reorganization' | 'delete-reorganization' | 'public';
 
 export interface DatabaseInfo {
   readonly id: DatabaseId;

@@ -40,17 +40,7 @@ export type TypeName =
  * aggregation rules apply.
  */
 export type TypeClass =
-  | 'int'
-  | 'real'
-  | 'decimal'
-  | 'string'
-  | 'bytes'
-  | 'datetime'
-  | 'time'
-  | 'enum'
-  | 'set'
-  | 'json'
-  | 'null';
+  'int' | 'real' | 'decimal' | 'string' | 'bytes' | 'datetime' | 'time' | 'enum' | 'set' | 'json' | 'null';
 
 export interface FieldType {
   readonly name: TypeName;

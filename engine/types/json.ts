@@ -21,16 +21,7 @@ import type { Decimal } from './decimal.ts';
 import { jsonText } from './json-text.ts';
 
 export type JsonNode =
-  | null
-  | boolean
-  | bigint
-  | number
-  | string
-  | Decimal
-  | JsonTemporal
-  | JsonOpaque
-  | JsonArray
-  | JsonObject;
+  null | boolean | bigint | number | string | Decimal | JsonTemporal | JsonOpaque | JsonArray | JsonObject;
 
 export type JsonArray = readonly JsonNode[];
 export type JsonObject = ReadonlyMap<string, JsonNode>;

@@ -69,7 +69,7 @@ function membersOf({ text, line }: JsonTextWithLine): readonly (readonly [name: 
     throw new ImportError(`the record is not valid JSON: ${cause}`, line + countLines(text, 0, position));
   }
   const members: [string, string, number][] = [];
-  for (let at = indexOfPattern(NEXT_TOKEN, text, 1); text[at] === '"'; ) {
+  for (let at = indexOfPattern(NEXT_TOKEN, text, 1); text[at] === '"';) {
     const nameEnd = stringEnd(text, at);
     const start = indexOfPattern(NEXT_TOKEN, text, nameEnd);
     const end = valueEnd(text, start, line);

@@ -20,7 +20,7 @@ const REPLACEMENT = '\ufffd';
 
 export async function* fileChunks(reading: ReadContext): AsyncGenerator<Buffer, void> {
   const { file, settings } = reading;
-  for (let at = 0; at < file.sizeBytes; ) {
+  for (let at = 0; at < file.sizeBytes;) {
     settings.signal?.throwIfAborted();
     const bytes = await file.read(at, Math.min(CHUNK_BYTES, file.sizeBytes - at));
     if (bytes.length === 0) throw new ImportError('the file was truncated while it was being read');

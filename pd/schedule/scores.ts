@@ -53,13 +53,7 @@ export function byScore(stores: Iterable<StoreView>, scoreOf: (store: StoreView)
 
 /** The reason why a store receives no new peer. */
 export type PeerRejectionReason =
-  | 'not-serving'
-  | 'troubled'
-  | 'pending-peers'
-  | 'busy'
-  | 'snapshots'
-  | 'low-space'
-  | 'store-limit';
+  'not-serving' | 'troubled' | 'pending-peers' | 'busy' | 'snapshots' | 'low-space' | 'store-limit';
 
 export function canTakePeer(view: ClusterView, store: StoreView): boolean {
   return whyCannotTakePeer(view, store) === undefined;

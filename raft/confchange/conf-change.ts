@@ -83,7 +83,7 @@ type ProtobufField = { readonly number: number; readonly value: number; readonly
 
 function readFields(data: Uint8Array): readonly ProtobufField[] {
   const fields: ProtobufField[] = [];
-  for (const reader = new ByteReader(data); !reader.atEnd; ) {
+  for (const reader = new ByteReader(data); !reader.atEnd;) {
     const tag = reader.uvarintNumber();
     const value = reader.uvarintNumber();
     const isBytes = (tag & 7) === 2;

@@ -122,7 +122,7 @@ export class RaftLog {
 
   /** Returns whether `visit` is true for any entry lo ≤ index < hi. The entries are read page by page. */
   some(lo: number, hi: number, pageSize: number, visit: (entry: Entry) => boolean): boolean {
-    for (let at = lo; at < hi; ) {
+    for (let at = lo; at < hi;) {
       const page = this.slice(at, hi, pageSize);
       assert(typeof page !== 'string' && page.length > 0, () => `log entries [${at}, ${hi}) are gone`);
       if (page.some(visit)) return true;

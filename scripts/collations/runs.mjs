@@ -44,7 +44,7 @@ export function encodeRuns(table, computed) {
   const bytes = [];
   let end = 0;
   let previousFirst = 0;
-  for (let at = 0; at < explicit.length; ) {
+  for (let at = 0; at < explicit.length;) {
     const [start, weights] = explicit[at];
     const follower = explicit[at + 1];
     let step = 0;

@@ -111,7 +111,7 @@ export class EngineProbe {
   async #forEachRecord(visit: (record: KvPair) => void): Promise<void> {
     const snapshot = defined(this.#engine, 'the store is open').snapshot();
     try {
-      for (let start: Key | undefined = '' as Key; start !== undefined; ) {
+      for (let start: Key | undefined = '' as Key; start !== undefined;) {
         const page: readonly KvPair[] = await snapshot.scan({ start }, PAGE_SIZE, false);
         for (const record of page) visit(record);
         start = page.length < PAGE_SIZE ? undefined : nextKey(page.at(-1)!.key);

@@ -68,7 +68,7 @@ async function fill(connection: Connection, acknowledged: number[], firstId: num
 async function takeRest(directory: string): Promise<void> {
   const rest = await open(join(directory, 'rest'), 'a');
   const chunk = Buffer.alloc(4096);
-  for (let isFull = false; !isFull; )
+  for (let isFull = false; !isFull;)
     isFull = await rest.write(chunk).then(
       () => false,
       () => true,

@@ -33,7 +33,7 @@ test('a reader of the binary log does not notice when the node that it reads fro
     // Events must be contiguous, with no duplicates.
     let position = 4;
     const untilCommit = async (): Promise<void> => {
-      for (let type = 0; type !== EVENT.xid; ) {
+      for (let type = 0; type !== EVENT.xid;) {
         const event = (await reader.receive()) ?? Buffer.alloc(1, 255);
         assert.equal(event[0], 0, event.toString('latin1'));
         position += event.readUInt32LE(LENGTH_AT);

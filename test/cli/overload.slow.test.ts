@@ -38,7 +38,7 @@ test('a hung store delays at most two statements, for a bounded time', async () 
     await root.query('CREATE DATABASE d; USE d; CREATE TABLE t (id INT PRIMARY KEY, v INT)');
     await root.query(`INSERT INTO t VALUES ${Array.from({ length: 100 }, (_, id) => `(${id}, 0)`).join()}`);
     const voters = 'SELECT COUNT(*) AS count FROM information_schema.tikv_region_peers WHERE is_learner = 0';
-    for (let count = 0; count < 3; )
+    for (let count = 0; count < 3;)
       count = Number(((await root.query<RowDataPacket[]>(voters))[0][0] as RowDataPacket)['count']);
     for (const store of cluster.stores) {
       process.kill(store.pid!, 'SIGSTOP');

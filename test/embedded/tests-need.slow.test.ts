@@ -50,7 +50,7 @@ test('a loop of statements yields to the event loop', async () => {
   await db.run('CREATE TABLE job (id INT PRIMARY KEY, done BOOL); INSERT INTO job VALUES (1, FALSE)');
   const worker = createPool(db.mysql2);
   setTimeout(() => void worker.query('UPDATE job SET done = TRUE'), 5);
-  for (let isDone = false; !isDone; ) {
+  for (let isDone = false; !isDone;) {
     isDone = (await db.query('SELECT * FROM job WHERE done')).rows.length > 0;
     await db.query('INSERT INTO job (id) SELECT MAX(id) + 1 FROM job');
   }

@@ -67,7 +67,7 @@ export async function shrink<T>(
 ): Promise<{ readonly sql: Piece; readonly difference: T }> {
   let smallest = { sql: whole, difference: first };
   let steps = 0;
-  for (let isSmaller = true; isSmaller; ) {
+  for (let isSmaller = true; isSmaller;) {
     isSmaller = false;
     for (const candidate of smaller(smallest.sql)) {
       if (++steps > MAX_SHRINKING_STEPS) return smallest;

@@ -116,7 +116,7 @@ class Neighbours {
 
   /** Increases the size until the heavy statement outlasts the small ones by a sufficient margin. */
   async beside(work: Work): Promise<void> {
-    for (let size = 1; ; ) {
+    for (let size = 1; ;) {
       const startedAtMs = performance.now();
       const [heavy, small] = [await this.connect(), await this.connect()];
       await heavy.query('USE neighbour');

@@ -80,7 +80,7 @@ test('the space of old versions, deleted rows and dropped tables is reclaimed', 
   assert.ok(Math.max(...before) > 4 * TABLE_BYTES, `a compaction alone keeps all versions: ${before}`);
 
   isHeld = false;
-  for (const endMs = clock.monotonicMs() + LIMIT_MS; ; ) {
+  for (const endMs = clock.monotonicMs() + LIMIT_MS; ;) {
     await pause(timers, 10_000);
     const sizes = await compactedSizes(cluster);
     if (Math.max(...sizes) < 1.5 * TABLE_BYTES) break;

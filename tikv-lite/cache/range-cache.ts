@@ -176,7 +176,7 @@ export class RangeCache {
       page = page.previous, slot = page?.count ?? 0
     ) {
       const found = page.search(start);
-      for (const first = found < 0 ? ~found : found; slot-- > 0; ) {
+      for (const first = found < 0 ? ~found : found; slot-- > 0;) {
         const flags = recordHit(page, slot);
         if ((flags & NO_KEYS_UNTIL_NEXT_FLAG) === 0) return false;
         if (slot < first) return true;
@@ -451,7 +451,7 @@ export class RangeCache {
    * boundary stays while the gap that it ends is known. Returns whether any entry stayed.
    */
   #evictUnreadEntries(page: Page, mostHits: number): boolean {
-    for (let slot = 0; slot < page.count; ) {
+    for (let slot = 0; slot < page.count;) {
       const hits = hitsOf(page, slot, mostHits);
       if (hits > 0) page.setFlags(slot, (page.flags(slot) & ~HIT_COUNT_MASK) | (hits - HIT_COUNT_UNIT));
       if (hits > 0 || (mostHits > 0 && isCachedRangeEnd(page, slot))) {

@@ -47,7 +47,7 @@ export class VersionCache {
    */
   *from(newest: number): Generator<Uint8Array | null> {
     const words = this.#words;
-    for (let place = newest; this.#containsPosition(place); ) {
+    for (let place = newest; this.#containsPosition(place);) {
       const at = place % words.length;
       const length = words[at]!;
       yield length === NO_VALUE_LENGTH ? null : copyWordsToBuffer(words, at + HEADER_WORDS, length);

@@ -97,7 +97,7 @@ export async function ingestPairs(context: ClientContext, request: IngestRequest
   const { pairs, asOf } = request;
   const left: Key[] = [];
   const backOff = newBackOff(context, MAX_COMMIT_BACK_OFF_MS);
-  for (let at = 0; at < pairs.length; ) {
+  for (let at = 0; at < pairs.length;) {
     context.garbage.require(asOf);
     const region: RegionService = await context.router.locate(pairs[at]!.key);
     const end = endOfBatch(pairs, at, region.range.end, { keys: pairs.length, bytes: MAX_INGEST_BYTES });

@@ -99,7 +99,7 @@ async function fetchStoreConditions(pd: PdClient): Promise<ReadonlyMap<number, S
 async function fetchRegionsByStartKey(pd: PdClient, regionKeys: readonly Key[]): Promise<ReadonlyMap<Key, RegionId>> {
   const sorted = [...regionKeys].sort();
   const starts = new Map<Key, RegionId>();
-  for (let at = 0; at < sorted.length; ) {
+  for (let at = 0; at < sorted.length;) {
     const page = await pd.scanRegions({ start: sorted[at] as Key }, Math.min(sorted.length - at, REGIONS_PER_PAGE));
     for (const { region } of page) starts.set(region.range.start, region.regionId);
     const end = page.at(-1)?.region.range.end;
@@ -139,7 +139,7 @@ export async function fetchRegions(
 ): Promise<readonly RegionStatus[]> {
   const found: RegionStatus[] = [];
   const { start, end } = regionRangeOf(range);
-  for (let from: Key | undefined = start; from !== undefined; ) {
+  for (let from: Key | undefined = start; from !== undefined;) {
     const page: readonly RegionWithLeader[] = await pd.scanRegions({ start: from, end }, REGIONS_PER_PAGE);
     for (const one of page) {
       found.push({ ...one, keys: userRangeOf(one.region.range), statistics: one.statistics ?? NO_STATISTICS });

@@ -231,7 +231,7 @@ export class GarbageCollector implements GarbageCollection {
   ): Promise<readonly KeyRange[]> {
     const skipped: KeyRange[] = [];
     let backOff: BackOff | undefined;
-    for (let { start } = range; start < endOf(range) && !this.#isClosed; ) {
+    for (let { start } = range; start < endOf(range) && !this.#isClosed;) {
       const region: RegionService = await this.#context.router.locate(start);
       const part = { start, end: region.range.end };
       try {

@@ -79,7 +79,7 @@ export class LockCleanup {
  * another, and must keep the locks that name the new one.
  */
 async function removePessimisticLocks(region: RegionService, { startTs, primary }: LockInfo): Promise<void> {
-  for (let rest: KeyRange | undefined = region.range; rest !== undefined; ) {
+  for (let rest: KeyRange | undefined = region.range; rest !== undefined;) {
     const page: readonly LockInfo[] = await region.scanLocks(rest, RESOLVE_BATCH_KEYS, startTs, startTs);
     const locks = page.filter(
       (lock) => lock.kind === 'pessimistic' && lock.startTs === startTs && lock.primary === primary,

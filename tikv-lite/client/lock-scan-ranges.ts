@@ -13,7 +13,7 @@ export async function* rangesToScanForLocks(
 ): AsyncGenerator<KeyRange, void> {
   const asked = new Set<StoreId>();
   const free: KeyRange[] = [];
-  for (let start: Key | undefined = MIN_KEY; start !== undefined; ) {
+  for (let start: Key | undefined = MIN_KEY; start !== undefined;) {
     const known = rangeAt(free, start);
     if (known !== undefined) {
       start = known.end;

@@ -81,7 +81,7 @@ function encodeEntriesAsValue(entries: readonly Entry[]): Uint8Array {
 }
 
 function* encodeEntriesAsKeys(entries: readonly Entry[]): Generator<Key> {
-  for (let at = 0; at < entries.length; ) {
+  for (let at = 0; at < entries.length;) {
     const [first, order] = entries[at++]!;
     let key = first + encodeNumber(order, STATEMENT_ORDER_BYTES);
     for (; at < entries.length && key.length < TARGET_RECORD_KEY_BYTES; at++)
@@ -127,7 +127,7 @@ export function* decodeOrderRecord(contents: Uint8Array): Generator<Entry> {
     throw new Error(`a newer version of Shoal wrote an order record of format ${format}; upgrade the binlog nodes`);
   const lengthBytes = format === VALUE_ENCODED_FORMAT ? VALUE_FORMAT_LENGTH_BYTES : LENGTH_FIELD_BYTES;
   let key = '';
-  for (let at = 1; at < bytes.length; ) {
+  for (let at = 1; at < bytes.length;) {
     const start = at + 2 * lengthBytes;
     const end = start + bytes.readUIntBE(at + lengthBytes, lengthBytes);
     key = key.slice(0, bytes.readUIntBE(at, lengthBytes)) + bytes.toString('latin1', start, end);

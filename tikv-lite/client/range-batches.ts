@@ -40,7 +40,7 @@ export async function forEachRangeBatch<T extends HasRange>(
   backOff: BackOff,
   step: (region: RegionService, batch: readonly T[]) => ValueOrPromise<unknown>,
 ): Promise<void> {
-  for (let left = items; left[0] !== undefined; ) {
+  for (let left = items; left[0] !== undefined;) {
     const region = await router.locate(left[0].range.start);
     // The router of a single process may return a region that ends before the key, while a split is applied.
     const [batch, rest] = endOf(region.range) > left[0].range.start ? splitAtRegion(left, region.range) : [left, []];

@@ -21,7 +21,7 @@ export async function resolveLocksIn(
   );
   const backOff = newBackOff(context, MAX_COMMIT_BACK_OFF_MS);
   const width = context.traits.parallelResolves;
-  for (let left = ranges; left.length > 0; ) {
+  for (let left = ranges; left.length > 0;) {
     const failed: KeyRange[] = [];
     let worst: RetryableError | undefined;
     await inParallel(await regionsOf(context, left, backOff), width, async ([region, range]) => {
@@ -48,7 +48,7 @@ async function regionsOf(
 ): Promise<[RegionService, KeyRange][]> {
   const regions = new Map<RegionService, KeyRange>();
   for (const range of ranges) {
-    for (let key: Key | undefined = range.start; key !== undefined && key < endOf(range); ) {
+    for (let key: Key | undefined = range.start; key !== undefined && key < endOf(range);) {
       const region: RegionService = await router.locate(key);
       if (!rangeContains(region.range, key)) {
         await backOff.wait('region-miss', 'a region of this process');

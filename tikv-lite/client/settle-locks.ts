@@ -59,7 +59,7 @@ export async function scanAndResolveLocks(
   const [passed, checked] = [new Set<Ts>(), new Set<Ts>()];
   /** The transactions whose locks were resolved in the whole region. */
   const cleared = new Set<Ts>();
-  for (let range: KeyRange | undefined = selection.within ?? region.range; range !== undefined; ) {
+  for (let range: KeyRange | undefined = selection.within ?? region.range; range !== undefined;) {
     const { end }: KeyRange = range;
     const locks: readonly LockInfo[] = await region.scanLocks(range, LOCKS_PER_PAGE, upTo, only, !withPessimistic);
     range = rangeAfterPage(range, locks, LOCKS_PER_PAGE);
@@ -108,7 +108,7 @@ export async function scanAndResolveLocksIn(
   const now = await oracle.getTs();
   const push: MinCommitTsPush | undefined = traits.feedFollowsPushes ? { above: now, transactions: [] } : undefined;
   const lasting = earlierTs(now, LONG_LIVED_LOCK_MS);
-  for (let start: Key | undefined = range.start; start !== undefined; ) {
+  for (let start: Key | undefined = range.start; start !== undefined;) {
     const region = await router.locate(start);
     const part = clipRange({ start, end: range.end }, region.range);
     const selection = { within: part, push, stopsAtLarge: true };
@@ -132,7 +132,7 @@ export async function scanAndResolveLocksIn(
 export async function hasPrewrittenLocks(context: ClientContext, range: KeyRange, upTo: Ts): Promise<boolean> {
   let isLocked = false;
   await forEachRangePart(context, range, newBackOff(context), async (region, part) => {
-    for (let rest: KeyRange | undefined = part; rest !== undefined && !isLocked; ) {
+    for (let rest: KeyRange | undefined = part; rest !== undefined && !isLocked;) {
       const locks: readonly LockInfo[] = await region.scanLocks(rest, LOCKS_PER_PAGE, upTo);
       isLocked = locks.some(({ kind }) => kind !== 'pessimistic');
       rest = rangeAfterPage(rest, locks, LOCKS_PER_PAGE);

@@ -222,7 +222,7 @@ export class SnapshotReader implements Snapshot {
   borrowKeys(prefix: string, suffixes: readonly string[]): BorrowedPairs | undefined {
     if (this.#context.router.hasShortcuts !== true) return undefined;
     const pairs = new BorrowedPairs(suffixes.length);
-    for (let rest: KeySet | undefined = keySetOf(prefix, suffixes); rest !== undefined; ) {
+    for (let rest: KeySet | undefined = keySetOf(prefix, suffixes); rest !== undefined;) {
       const keys: KeySet = rest;
       const isRead = this.#tryFastPath(keys.range.start, ({ range: bounds, shortcuts }) => {
         const parts = isWithin(keys.range, bounds) ? ([keys, undefined] as const) : splitKeySet(keys, bounds.end!);
@@ -557,7 +557,7 @@ class SnapshotScanner implements Scanner {
     this.#prefetchedPage = undefined;
     if (ahead !== undefined && ahead.limit <= maxPairs)
       return chain(ahead.page, (page) => this.#consumePage(page, maxPairs));
-    for (let yieldPoint: YieldPoint | undefined; this.#remainingRange !== undefined; ) {
+    for (let yieldPoint: YieldPoint | undefined; this.#remainingRange !== undefined;) {
       const limit = this.#expectedPairs > 0 ? Math.min(maxPairs, this.#expectedPairs) : maxPairs;
       const page = this.#snapshot.page(this.#remainingRange, limit, this.#reverse);
       if (isPromise(page)) return chain(page, (late) => this.#consumePage(late, maxPairs));

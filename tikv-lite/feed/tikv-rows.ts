@@ -73,7 +73,7 @@ export async function rowsOfWrite(
 }
 
 async function* lockPages(view: KvReader, range: KeyRange): AsyncGenerator<readonly (readonly [Key, Lock])[]> {
-  for (let rest: KeyRange | undefined = familyRange(LOCK_FAMILY, range); rest !== undefined; ) {
+  for (let rest: KeyRange | undefined = familyRange(LOCK_FAMILY, range); rest !== undefined;) {
     const page = await view.scan(rest, SCAN_PAGE_SIZE, false);
     const locks = page.map(({ key, value }) => [plainUserKey(key), decodeLock(value)] as const);
     yield locks.filter(([, lock]) => changesValue(lock));

@@ -45,14 +45,14 @@ async function* versionsInRange(
   const high = tsHigh(after);
   const low = tsLow(after);
   const history = new VersionHistoryCursor(view, familyRange(HISTORY_FAMILY, range));
-  for (let rest: KeyRange | undefined = familyRange(DATA_FAMILY, range); rest !== undefined; ) {
+  for (let rest: KeyRange | undefined = familyRange(DATA_FAMILY, range); rest !== undefined;) {
     let found: CommittedChange[] = [];
     const page = await view.scan(rest, SCAN_PAGE_SIZE, false);
     for (const { key: dataKey, value: newest } of page) {
       if (!isVersion(newest) || !isCommittedAfter(newest, high, low)) continue;
       const key = plainUserKey(dataKey);
       history.seek(key);
-      for (let version: Uint8Array | undefined = newest; version !== undefined; ) {
+      for (let version: Uint8Array | undefined = newest; version !== undefined;) {
         const next = history.next();
         const older: Uint8Array | undefined = isPromise(next) ? await next : next;
         found.push(changeOf(key, version, older));

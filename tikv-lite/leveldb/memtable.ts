@@ -139,7 +139,7 @@ export class Memtable {
     position.leaf = low - 1;
     const { entries, abbreviations, prefixLength, count } = leaves[low - 1]!;
     writeAbbreviatedKey(slice.view, slice.keyStart + prefixLength, slice.keyEnd, abbreviatedSearchKey, 0);
-    for (low = 0, high = count; low < high; ) {
+    for (low = 0, high = count; low < high;) {
       const middle = (low + high) >>> 1;
       const order = compareToSearchKey(abbreviations, middle) || this.compare(entries[middle]!, slice);
       if (order === 0) {

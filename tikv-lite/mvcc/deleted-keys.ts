@@ -53,7 +53,7 @@ export function scanAroundTombstones(
   reverse: boolean,
   found: KvPair[] = [],
 ): ValueOrPromise<readonly KvPair[]> {
-  for (let rest = range; found.length < limit; ) {
+  for (let rest = range; found.length < limit;) {
     const unknown = skipCachedTombstones(kv, rest, at, reverse);
     const edge = kv.tombstones?.nextCached(unknown, at.ts, reverse);
     if (edge === undefined) {

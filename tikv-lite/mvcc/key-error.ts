@@ -7,11 +7,7 @@ import type { Key, Ts } from '../../base/index.ts';
 import type { LockInfo } from './lock.ts';
 
 export type WriteConflictReason =
-  | 'optimistic'
-  | 'pessimistic-retry'
-  | 'self-rolled-back'
-  | 'rc-check-ts'
-  | 'lazy-uniqueness-check';
+  'optimistic' | 'pessimistic-retry' | 'self-rolled-back' | 'rc-check-ts' | 'lazy-uniqueness-check';
 
 export type KeyError =
   | { readonly kind: 'key-is-locked'; readonly lock: LockInfo }

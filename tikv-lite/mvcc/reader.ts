@@ -42,9 +42,7 @@ export interface LockView {
 
 /** The outcome of one transaction on one key. */
 export type TransactionRecord =
-  | { readonly kind: 'none' }
-  | { readonly kind: 'rolled-back' }
-  | { readonly kind: 'committed'; readonly commitTs: Ts };
+  { readonly kind: 'none' } | { readonly kind: 'rolled-back' } | { readonly kind: 'committed'; readonly commitTs: Ts };
 
 class PendingPage {
   readonly page: Promise<unknown>;

@@ -35,7 +35,7 @@ function engineRanges(ranges: readonly KeyRange[]): readonly BoundedRange[] {
 async function compactionStepEndKey(engine: KvEngine, { start, end }: BoundedRange, stepBytes: number): Promise<Key> {
   let found = end;
   let low = keyAsFixedPoint(start, BISECTION_KEY_BYTES);
-  for (let high = keyAsFixedPoint(end, BISECTION_KEY_BYTES); high - low > 1n; ) {
+  for (let high = keyAsFixedPoint(end, BISECTION_KEY_BYTES); high - low > 1n;) {
     const middle = (low + high) / 2n;
     const key = keyOfFixedPoint(middle, BISECTION_KEY_BYTES);
     const sizeBytes = await engine.approximateSizeBytes({ start, end: key });

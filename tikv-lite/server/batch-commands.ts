@@ -129,7 +129,7 @@ class BatchConnection {
     this.#responses = [];
     this.#responseRequestIds = [];
     this.#inFlight -= responses.length;
-    for (let at = 0; at < responses.length; ) {
+    for (let at = 0; at < responses.length;) {
       const end = at + messagesFittingInFrame(responses, at);
       const nextTransferMs = transferMsOf(responses[at]!.cmd);
       if (nextTransferMs > 0) this.#stream.send(tikvpb.BatchCommandsResponse.create({ nextTransferMs }));

@@ -91,7 +91,7 @@ export async function copyToDirectory(env: Env, data: MemoryEngine, directory: s
 
 /** Copies everything except the store's local metadata. */
 async function copyData(from: KvReader, to: KvEngine): Promise<void> {
-  for (let rest: KeyRange | undefined = { start: LOCAL_RANGE.end as Key }; rest !== undefined; ) {
+  for (let rest: KeyRange | undefined = { start: LOCAL_RANGE.end as Key }; rest !== undefined;) {
     const page = await from.scan(rest, COPY_PAGE_SIZE, false);
     // Copy the values, because a LevelDB page may be one large buffer.
     const operations = page.map(({ key, value }): WriteOperation => ({ kind: 'put', key, value: Buffer.from(value) }));

@@ -74,7 +74,7 @@ export function txnCommands(kv: KvService, store: RegionsOfStore, logger: Logger
       const bypass = bypassedLocksOf(request.context);
       const pairs: kvrpcpb.KvPair[] = [];
       // TiKV clients treat a key missing from the response as absent, so they get all keys, whatever the size.
-      for (let keys: readonly Key[] = keysFromBytes(request.keys); ; ) {
+      for (let keys: readonly Key[] = keysFromBytes(request.keys); ;) {
         const read = await kv.handle(context, 'batchGet', [keys, at, bypass]);
         for (const pair of read.pairs) pairs.push(pairToProto(pair));
         for (const lock of read.locks) pairs.push(lockedPair(lock));
@@ -319,7 +319,7 @@ async function* lockPages(
   context: RequestContext,
   startTs: Ts,
 ): AsyncGenerator<readonly LockInfo[]> {
-  for (let range: KeyRange | undefined = region; range !== undefined; ) {
+  for (let range: KeyRange | undefined = region; range !== undefined;) {
     const locks: readonly LockInfo[] = await kv.handle(context, 'scanLocks', [range, LOCKS_PER_PAGE, startTs, startTs]);
     const own = locks.filter((lock) => lock.startTs === startTs);
     if (own.length > 0) yield own;

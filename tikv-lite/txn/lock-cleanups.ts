@@ -105,7 +105,7 @@ export class LockCleanups {
   /** Resolves the locks that are in memory, as those of a small transaction are. */
   async #resolveLockTable(outcome: TransactionOutcome): Promise<OkOrFailed> {
     const { locks, read } = this.#context;
-    for (let rest: KeyRange | undefined = this.#context.range; rest !== undefined; ) {
+    for (let rest: KeyRange | undefined = this.#context.range; rest !== undefined;) {
       read();
       const page = locks.scan(rest, CHUNK_KEYS, (startTs) => startTs === outcome.startTs, true);
       const done = await this.#resolveKeys(

@@ -107,7 +107,7 @@ export class RangeLockLifetime {
     const { kv, rangeTable } = this.#context;
     // A merged region has a silence record from each part, and the shortest silence is the true one.
     const silences = new Map(rangeTable.holders().map((holder) => [holder, holder.quietChecks]));
-    for (let range: KeyRange | undefined = familyRange(RANGE_LOCK_FAMILY, kv.regionRange); range !== undefined; ) {
+    for (let range: KeyRange | undefined = familyRange(RANGE_LOCK_FAMILY, kv.regionRange); range !== undefined;) {
       const page = await kv.read().scan(range, LOAD_PAGE_SIZE, false);
       for (const pair of page) {
         const holder = this.#loadRecord(pair);

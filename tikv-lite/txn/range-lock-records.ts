@@ -67,7 +67,7 @@ export function decodeRangeLocks({ key, value }: KvPair): RangeLockRecord {
   const reader = new ByteReader(value);
   const locks: RangeLock[] = [];
   const intents: Key[] = [];
-  for (const isKnown = reader.u8() === LOCKS_RECORD_TAG; isKnown && !reader.atEnd; ) {
+  for (const isKnown = reader.u8() === LOCKS_RECORD_TAG; isKnown && !reader.atEnd;) {
     const mode = RANGE_LOCK_MODES[reader.u8()];
     const start = reader.key();
     if (mode === undefined) intents.push(start);

@@ -64,7 +64,7 @@ export class RangeWatches {
   #watch(startTs: Ts, reads: readonly RangeRead[]): SharedWatches | undefined {
     const groups = new Map<WatchedRegion, RangeRead[]>();
     for (const { range, sinceTs, mode } of reads) {
-      for (let { start } = range; start < endOf(range); ) {
+      for (let { start } = range; start < endOf(range);) {
         const region = this.#regionAt(start);
         if (region === undefined || !rangeContains(region.range, start)) return undefined;
         const part = { range: clipRange(range, region.range), sinceTs, mode };

@@ -208,7 +208,7 @@ export class RegionLifecycle {
     // A new leader may not read until it has a lease, which would otherwise be requested only at the next tick.
     await this.#context.kv.confirmLeadership?.();
     await this.#context.rangeLocks.lifetime.load();
-    for (let range: KeyRange | undefined = familyRange(LOCK_FAMILY, this.#context.range); range !== undefined; ) {
+    for (let range: KeyRange | undefined = familyRange(LOCK_FAMILY, this.#context.range); range !== undefined;) {
       const page = await this.#context.kv.read().scan(range, LOCK_LOAD_PAGE_SIZE, false);
       if (load !== this.#lockLoadSequence) return;
       // The lock table outlives the page, so it gets copies.

@@ -283,7 +283,7 @@ export function findLockRecord(
   matches: (key: Key, lock: Lock) => boolean,
   pageSize = SCAN_PAGE_SIZE,
 ): ValueOrPromise<LockedKey | undefined> {
-  for (let rest: KeyRange | undefined = range; rest !== undefined; ) {
+  for (let rest: KeyRange | undefined = range; rest !== undefined;) {
     const from: KeyRange = rest;
     const page = read().scan(familyRange(LOCK_FAMILY, from), pageSize, reverse);
     if (isPromise(page)) {

@@ -153,7 +153,7 @@ class RealFile implements DiskFile {
   }
 
   async #writeRest(offset: number, rest: Uint8Array): Promise<void> {
-    for (let done = 0; done < rest.byteLength; ) {
+    for (let done = 0; done < rest.byteLength;) {
       const { bytesWritten } = await this.#handle.write(rest, done, rest.byteLength - done, offset + done);
       if (bytesWritten === 0) throw new DiskError('ENOSPC', `${this.path}: no space left on device`);
       done += bytesWritten;
@@ -196,7 +196,7 @@ class RealFile implements DiskFile {
   allocate(size: number): Promise<void> {
     return withDiskErrors(this.path, async () => {
       const chunk = Buffer.alloc(1 << 20);
-      for (let at = (await this.#handle.stat()).size; at < size; ) {
+      for (let at = (await this.#handle.stat()).size; at < size;) {
         const length = Math.min(chunk.byteLength, size - at);
         const { bytesWritten } = await this.#handle.write(chunk, 0, length, at);
         if (bytesWritten === 0) throw new DiskError('ENOSPC', `${this.path}: no space left on device`);

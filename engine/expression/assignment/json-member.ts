@@ -15,9 +15,7 @@ import { type ColumnAssigner, columnAssigner } from './assign.ts';
 
 /** The action of an ON EMPTY or ON ERROR clause. A default is converted in the same way as a value that was found. */
 export type OnEmptyOrErrorAction =
-  | { readonly kind: 'null' }
-  | { readonly kind: 'error' }
-  | { readonly kind: 'default'; readonly value: JsonNode };
+  { readonly kind: 'null' } | { readonly kind: 'error' } | { readonly kind: 'default'; readonly value: JsonNode };
 
 /** The errors that ERROR ON EMPTY and ERROR ON ERROR raise. */
 export interface JsonMemberErrors {

@@ -169,7 +169,7 @@ function encodeGeohash(longitude: number, latitude: number, length: number): str
     [-90, 90],
   ];
   let hash = '';
-  for (let axis = 0; hash.length < length; ) {
+  for (let axis = 0; hash.length < length;) {
     let digit = 0;
     for (let bit = 0; bit < 5; bit++, axis = 1 - axis) {
       const range = ranges[axis] as [number, number];

@@ -99,8 +99,7 @@ type Member = [string, JsonNode];
 
 /** An array or object whose end has not been reached. The last member of an object still lacks its value. */
 type OpenContainer =
-  | { readonly closer: ']'; readonly items: JsonNode[] }
-  | { readonly closer: '}'; readonly items: Member[] };
+  { readonly closer: ']'; readonly items: JsonNode[] } | { readonly closer: '}'; readonly items: Member[] };
 
 /** It keeps its own stack instead of recursing, so that it can pause between any two values. */
 class Parser {
@@ -130,7 +129,7 @@ class Parser {
 
   /** Parses about so many characters. Returns the document once it is complete. */
   advance(characters: number): JsonNode | undefined {
-    for (const end = this.#offset + characters; this.#offset <= end; ) {
+    for (const end = this.#offset + characters; this.#offset <= end;) {
       let value = this.#parseValue();
       while (value !== undefined && this.#open.length > 0) value = this.#addToContainer(value);
       if (value === undefined) continue;

@@ -17,7 +17,7 @@ export function isWordBoundary(text: string, at: number): boolean {
 }
 
 function isWordBefore(text: string, end: number): boolean {
-  for (let at = end; at > 0; ) {
+  for (let at = end; at > 0;) {
     const isPair = (text.charCodeAt(at - 1) & 0xfc00) === 0xdc00 && (text.charCodeAt(at - 2) & 0xfc00) === 0xd800;
     at -= isPair ? 2 : 1;
     const codePoint = text.codePointAt(at) as number;

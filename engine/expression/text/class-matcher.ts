@@ -60,7 +60,7 @@ export function collationClassLikeMatcher(
     let element = 0;
     let returnElement = -1;
     let returnAt = 0;
-    for (let at = 0, repeated = 0; at < text.length; ) {
+    for (let at = 0, repeated = 0; at < text.length;) {
       if (wanted[element] === PERCENT_WILDCARD) {
         returnElement = ++element;
         if (wanted[element] === END_OF_PATTERN) return true;

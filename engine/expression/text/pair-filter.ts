@@ -37,7 +37,7 @@ export class BigramPrefilter {
     const pairs = this.#bigramTable;
     const stride = this.#needleLength - 1;
     let start = from;
-    for (let at = start + stride; at > start && at < text.length; ) {
+    for (let at = start + stride; at > start && at < text.length;) {
       const before = text.charCodeAt(at - 1);
       const code = text.charCodeAt(at);
       const left = known[before] || classes.of(before);

@@ -48,7 +48,7 @@ function matchesGreedily(
   let element = 0;
   let returnElement = -1;
   let returnAt = 0;
-  for (let repeated = 0; at < text.length; ) {
+  for (let repeated = 0; at < text.length;) {
     const current = elements[element];
     if (current === ANY_SEQUENCE) {
       returnElement = ++element;
@@ -114,7 +114,7 @@ export class BitParallelMatcher {
         carry = bits >>> 31;
         if (stayed !== 0) first = word;
       }
-      for (last++; last > first && reached[last] === 0; ) last--;
+      for (last++; last > first && reached[last] === 0;) last--;
     }
     return (reached[this.#length >> 5]! & (1 << this.#length)) !== 0;
   }

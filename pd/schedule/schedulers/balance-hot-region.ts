@@ -46,7 +46,7 @@ export function* balanceHotRegion(view: ClusterView): Generator<OperatorPlan> {
   for (const [storeId, store] of view.stores) if (!isServing(view, store)) loads.delete(storeId);
   const average = [...loads.values()].reduce((sum, load) => sum + load, 0) / Math.max(1, loads.size);
   for (const [from] of [...loads].sort(([a, x], [b, y]) => y - x || a - b)) {
-    for (let shift = planStoreOffload(view, { loads, average, from }); shift !== undefined; ) {
+    for (let shift = planStoreOffload(view, { loads, average, from }); shift !== undefined;) {
       yield shift.plan;
       loads.set(from, (loads.get(from) ?? 0) - shift.work);
       loads.set(shift.to, (loads.get(shift.to) ?? 0) + shift.work);

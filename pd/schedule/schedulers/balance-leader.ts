@@ -18,7 +18,7 @@ const MAX_STORES_WITHOUT_TRANSFER = 16;
 export function* balanceLeader(view: ClusterView): Generator<OperatorPlan> {
   /** The stores for which no transfer was found. */
   const exhausted = new Set<StoreId>();
-  for (let hasFound = true; hasFound; ) {
+  for (let hasFound = true; hasFound;) {
     hasFound = false;
     for (const plan of transferRound(view, exhausted)) {
       hasFound = true;

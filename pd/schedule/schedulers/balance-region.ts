@@ -22,7 +22,7 @@ export function* balanceRegion(view: ClusterView): Generator<OperatorPlan> {
   const scoreOf = (store: StoreView): number => regionScore(view, store);
   const mayLose = ({ store }: StoreView): boolean =>
     view.operators.limits.hasTokens('remove-peer', store.storeId, view);
-  for (let hasFound = true; hasFound; ) {
+  for (let hasFound = true; hasFound;) {
     hasFound = false;
     const stores = byScore(view.stores.values(), scoreOf);
     // The stores that can take a peer, the emptiest first.

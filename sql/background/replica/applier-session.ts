@@ -202,7 +202,7 @@ async function* scanPreparedXaPages(
   transaction: Transaction,
   range: KeyRange,
 ): AsyncGenerator<readonly KvPair[], void> {
-  for (let { start } = range; ; ) {
+  for (let { start } = range; ;) {
     const scanner = transaction.scan({ ...range, start }, { limit: XA_EVENTS_PER_PAGE });
     const page = await firstPage(scanner, XA_EVENTS_PER_PAGE);
     const last = page.at(-1);

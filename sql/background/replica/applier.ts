@@ -153,7 +153,7 @@ export class Applier {
     // The UNTIL condition is checked between batches.
     const limit = until === undefined && (logsBatches || !this.#options.isRestore) ? MAX_BATCH_TRANSACTIONS : 1;
     const batch: WholeTransactionChunk[] = [];
-    for (let bytes = 0; batch.length < limit && bytes < MAX_BATCH_BYTES; ) {
+    for (let bytes = 0; batch.length < limit && bytes < MAX_BATCH_BYTES;) {
       const chunk = input.queue.first;
       if (chunk === undefined || !isBatchable(chunk) || this.#remainingDelayMs(chunk) > 0) break;
       input.queue.shift();
@@ -255,7 +255,7 @@ export class Applier {
 
   async #applySteps(run: ApplyState, steps: readonly SourceStep[], end: TransactionEnd | undefined): Promise<void> {
     const { session, transaction } = run;
-    for (let at = 0; at < steps.length; ) {
+    for (let at = 0; at < steps.length;) {
       const step = steps[at] as SourceStep;
       const other = steps.findIndex(({ kind }, i) => i > at && kind !== 'rows');
       const next = step.kind !== 'rows' ? at + 1 : other < 0 ? steps.length : other;

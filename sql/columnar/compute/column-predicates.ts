@@ -48,8 +48,7 @@ export type ColumnPredicate = { readonly column: ColumnInfo } & (
 
 /** Zone maps can also test whether a column is in one of several ranges. */
 export type ZoneMapPredicate =
-  | ColumnPredicate
-  | { readonly column: ColumnInfo; readonly kind: 'ranges'; readonly ranges: readonly NumberRange[] };
+  ColumnPredicate | { readonly column: ColumnInfo; readonly kind: 'ranges'; readonly ranges: readonly NumberRange[] };
 
 type Call = Extract<Expression, { kind: 'call' }>;
 

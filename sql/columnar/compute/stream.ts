@@ -134,7 +134,7 @@ export async function* runPipeline(
         kernel = writer.finish(rows !== undefined);
         kernels.set(key, kernel);
       }
-      for (let at = from; at < to; ) {
+      for (let at = from; at < to;) {
         const end = Math.min(at + Math.min(batches.size, maxBatchRows), to);
         const startMicros = nowMicros();
         kernel(state.slots, at, end, rows, columns, base);

@@ -15,8 +15,7 @@ import type { FragmentConsumer } from './served-part.ts';
 export type StartFragment = (consumer: FragmentConsumer) => () => void;
 
 type FragmentOutcome =
-  | { readonly kind: 'complete' | 'cancelled' | 'too-large' }
-  | { readonly kind: 'failed'; readonly error: unknown };
+  { readonly kind: 'complete' | 'cancelled' | 'too-large' } | { readonly kind: 'failed'; readonly error: unknown };
 
 interface RecordedFragmentResult {
   readonly messages: Uint8Array[];

@@ -197,7 +197,7 @@ export class ColumnTable {
       throw new ReplicaOutdated('the snapshot has a key twice or out of order');
     }
     this.#lastLoadedKey = keys.keyAt(rows.count - 1);
-    for (let from = 0; from < rows.count; ) {
+    for (let from = 0; from < rows.count;) {
       const count = Math.min(this.#nextAppendRowCount(), rows.count - from);
       this.#append({ bytes: rows.bytes, places: rows.places.subarray(4 * from, 4 * (from + count)), count });
       this.#sealIfFull();
@@ -336,7 +336,7 @@ export class ColumnTable {
     }
     versions.reverse();
     this.#removeLiveRows(firstTimes);
-    for (let from = 0; from < versions.length; ) {
+    for (let from = 0; from < versions.length;) {
       const some = versions.slice(from, from + this.#nextAppendRowCount());
       const block = this.#append(packedRows(some), new Float64Array(some.map(({ time }) => time)));
       for (const [i, { removed }] of some.entries()) {

@@ -20,11 +20,7 @@ import {
 
 /** The values of a column, indexed by row within the block. */
 export type ColumnChunk =
-  | NumericChunk
-  | WideNumberChunk
-  | SharedDictionaryChunk
-  | LocalDictionaryChunk
-  | GenericValueChunk;
+  NumericChunk | WideNumberChunk | SharedDictionaryChunk | LocalDictionaryChunk | GenericValueChunk;
 
 export interface NumericChunk {
   readonly kind: 'numbers';

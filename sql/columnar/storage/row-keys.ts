@@ -73,7 +73,7 @@ export class KeyList {
   /** Returns the position of the first key that is not below `key`. The list must be sorted. */
   lowerBound(key: string): number {
     let low = 0;
-    for (let high = this.length; low < high; ) {
+    for (let high = this.length; low < high;) {
       const middle = (low + high) >>> 1;
       if (this.compare(middle, key) < 0) low = middle + 1;
       else high = middle;

@@ -68,7 +68,7 @@ export function compileBlockFilter({ table, offsets, columns, conditions }: Phys
 
 function contains(sorted: Int32Array, row: number): boolean {
   let low = 0;
-  for (let high = sorted.length; low < high; ) {
+  for (let high = sorted.length; low < high;) {
     const middle = (low + high) >>> 1;
     if (sorted[middle]! < row) low = middle + 1;
     else high = middle;

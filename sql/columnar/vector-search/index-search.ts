@@ -137,7 +137,7 @@ function* visitClusters(
     round + Math.ceil(patience * (EXTRA_ROUNDS_RATIO * round + EXTRA_ROUNDS));
   let lastImprovement = 0;
   let visited = 0;
-  for (let visitedBefore = -1; visited > visitedBefore; ) {
+  for (let visitedBefore = -1; visited > visitedBefore;) {
     visitedBefore = visited;
     for (const block of blocks) {
       const lastPromising = isFiltered ? Math.max(lastImprovement, block.lastVisitWithinRadius) : lastImprovement;

@@ -75,7 +75,7 @@ export function encodeCandidates(found: readonly Candidate[]): Buffer {
 
 export function decodeCandidates(bytes: Buffer): Candidate[] {
   const found: Candidate[] = [];
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const end = at + CANDIDATE_HEADER_BYTES + bytes.readUInt32LE(at + 16);
     const key = readBinary(bytes, at + CANDIDATE_HEADER_BYTES, end);
     found.push({ key, least: bytes.readDoubleLE(at), greatest: bytes.readDoubleLE(at + 8) });

@@ -108,7 +108,7 @@ export class CounterOwners {
   }
 
   async #sendToPd(request: SequenceRequest): Promise<SequenceResponse | undefined> {
-    for (let backOff: ConflictBackOff | undefined; ; ) {
+    for (let backOff: ConflictBackOff | undefined; ;) {
       try {
         return await this.#storage.sequencer?.sequence(request);
       } catch (error) {

@@ -164,7 +164,7 @@ export class Counters {
   }
 
   async #moveInRange(batch: MoveBatch): Promise<readonly CounterState[]> {
-    for (let grant: CounterGrant | undefined; ; ) {
+    for (let grant: CounterGrant | undefined; ;) {
       const response = batch.use.range.handle(batch.moves, grant);
       if (response.states.length > 0) return response.states;
       grant = await this.#grantRange(batch, response);

@@ -102,7 +102,7 @@ export class UserLockWaits {
 
   async #closesCycle(reader: Reader, waits: readonly Wait[], added: Wait): Promise<boolean> {
     const unvisited = new Map(waits.map(({ connectionId, name }) => [connectionId, name]));
-    for (let name: string | undefined = added.name; name !== undefined; ) {
+    for (let name: string | undefined = added.name; name !== undefined;) {
       const holder = await this.#options.holderIn(reader, name);
       if (holder === null) return false;
       if (holder === added.connectionId) return true;

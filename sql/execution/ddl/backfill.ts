@@ -45,7 +45,7 @@ type BatchWork = (transaction: Transaction, records: readonly KvPair[]) => Promi
 async function forEachBatch(storage: Storage, ranges: readonly KeyRange[], work: BatchWork): Promise<number> {
   let rows = 0;
   for (const range of ranges) {
-    for (let { start } = range; ; ) {
+    for (let { start } = range; ;) {
       const runBatch = async (transaction: Transaction): Promise<readonly KvPair[]> => {
         const records = await firstPage(transaction.scan({ start, end: range.end }, { limit: BATCH_ROWS }), BATCH_ROWS);
         if (records.length > 0) await work(transaction, records);

@@ -169,7 +169,7 @@ class RangeLoader {
 
   /** Loads a range window by window, and repeats each window that conflicts with fewer rows. */
   async loadAll({ start, end }: KeyRange, maxRows = Number.POSITIVE_INFINITY, runRows?: number): Promise<void> {
-    for (let from: Key | undefined = start, limit = maxRows; from !== undefined; ) {
+    for (let from: Key | undefined = start, limit = maxRows; from !== undefined;) {
       const window: LoadedRange = await this.load({ start: from, end }, Math.max(MIN_RETRY_BATCH_ROWS, limit), runRows);
       if (await window.isCommitted) from = window.next;
       else limit = window.rows >> 1;

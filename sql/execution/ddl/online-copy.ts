@@ -97,7 +97,7 @@ export async function prepareOnlineCopy(context: DdlContext, plan: CopyPlan): Pr
       copier = new TableCopier(context, plan, { from: noted, to: after, notesId, handlesId });
       if (underWay !== undefined) await copier.resumeAt(underWay.position);
       await copier.copy((position, rowCount) => report({ rowCount, work: { ...work, position } }));
-      for (let round = 0; round < MAX_CATCH_UP_ROUNDS && (await copier.catchUp()) > CATCH_UP_THRESHOLD; ) round++;
+      for (let round = 0; round < MAX_CATCH_UP_ROUNDS && (await copier.catchUp()) > CATCH_UP_THRESHOLD;) round++;
       return copier.rows;
     },
     publish: async (change) => {

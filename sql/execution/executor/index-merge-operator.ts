@@ -127,7 +127,7 @@ function spatialRangeFinder(plan: PhysicalScan, { geometry, readsAllIf }: Spatia
     const keyIn = ({ key, value }: KvPair): Buffer => codec.spatialKeyIn(key, value, timeZone);
     const ranges: KeyRange[] = [];
     const end = prefixNextKey(codec.prefix);
-    for (let start: Key | undefined = codec.prefix; start !== undefined; ) {
+    for (let start: Key | undefined = codec.prefix; start !== undefined;) {
       const first = await firstPair(reader, { start, end });
       if (first === undefined) break;
       countExaminedPairs(context.statement, [first]);

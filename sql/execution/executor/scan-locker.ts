@@ -47,7 +47,7 @@ export function takesKeyLocks(lock: RowLock, locks: StatementLocks): boolean {
 
 /** Takes shared locks on the keys that no other transaction holds exclusively, and returns those keys. */
 export async function shareLockAvailableKeys(locks: StatementLocks, keys: readonly Key[]): Promise<readonly Key[]> {
-  for (let left = keys; ; ) {
+  for (let left = keys; ;) {
     try {
       await locks.shareLockKeys(left, 0);
       return left;

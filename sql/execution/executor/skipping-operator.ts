@@ -86,7 +86,7 @@ class SkipScan {
       this.#compiled.skipping.estimatedGroups * PREFIX_BUDGET_FACTOR * ranges.length,
     );
     for (const { start: first, end } of ranges) {
-      for (let start: Key | undefined = first; start !== undefined && (end === undefined || start < end); ) {
+      for (let start: Key | undefined = first; start !== undefined && (end === undefined || start < end);) {
         if (groupsLeft-- <= 0) {
           yield* this.#readRanges({ ranges: [{ start, end }], rows: 'all' });
           break;

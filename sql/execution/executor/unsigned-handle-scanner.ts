@@ -80,7 +80,7 @@ export class UnsignedHandleScanner implements Scanner {
   }
 
   async *#scanByKeyPrefix(range: KeyRange): AsyncGenerator<readonly KvPair[], void> {
-    for (let rest: KeyRange | undefined = range; rest !== undefined; ) {
+    for (let rest: KeyRange | undefined = range; rest !== undefined;) {
       const first = await firstPair(this.#reader, rest, this.#reverse);
       if (first === undefined) return;
       const group = keyWithoutHandle(first);

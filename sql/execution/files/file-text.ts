@@ -43,7 +43,7 @@ export class FileFieldDecoder {
 }
 
 function checkLeadBytes(charset: Charset, bytes: Buffer): void {
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const length = sequenceLength(charset, bytes[at] as number);
     if (length === 0) throw sqlErrors.invalidCharacterString(charset.name, bytes.toString('utf8', 0, at));
     const isCharacter = length > 1 && charset.decode(bytes.subarray(at, at + length)) !== undefined;

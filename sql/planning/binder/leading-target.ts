@@ -20,7 +20,7 @@ export function isLeadingTable(plan: LogicalPlan, targets: readonly DataSource[]
     readsAnyColumn(condition, uids) && readsOnlyColumns(condition, uids);
   let isForced = true;
   let isRestricted = false;
-  for (let node: LogicalPlan | undefined = plan; node !== undefined && node !== target; ) {
+  for (let node: LogicalPlan | undefined = plan; node !== undefined && node !== target;) {
     const child: LogicalPlan | undefined = childrenOf(node).find((each) => sourcesOf(each).includes(target));
     if (node.kind === 'selection') isRestricted ||= node.conditions.some(restricts);
     if (node.kind === 'join') {

@@ -57,7 +57,7 @@ export function lockedTables(
 
   add(statement, database ?? '');
   // This computes the transitive closure. Tables are processed before routines, which may add further tables.
-  for (let table = 0, routine = 0; table < tables.length || routine < routines.length; ) {
+  for (let table = 0, routine = 0; table < tables.length || routine < routines.length;) {
     const next = tables[table];
     if (next === undefined) addProgram(routines[routine++] as ProgramInfo);
     else {

@@ -98,7 +98,7 @@ function uniqueMatchDependencies({ right, conditions }: Join): readonly Dependen
 
 function closure(dependencies: readonly Dependency[], groupBy: readonly Expression[]): Set<number> {
   const known = bareColumnUids(groupBy);
-  for (let before = -1; before < known.size; ) {
+  for (let before = -1; before < known.size;) {
     before = known.size;
     for (const { determinants, determined } of dependencies)
       if (determinants.every((uid) => known.has(uid))) for (const uid of determined) known.add(uid);

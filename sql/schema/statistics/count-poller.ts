@@ -36,7 +36,7 @@ export class RowCountPoller {
       if (scanned >= COUNTS_PER_POLL) break;
     }
     if (scanned < COUNTS_PER_POLL) this.#nextKey = tableRowCountsRange.start;
-    for (const keys = [...used]; keys.length > 0; )
+    for (const keys = [...used]; keys.length > 0;)
       yield [...(await reader.batchGet(keys.splice(0, COUNTS_PER_POLL))).values()];
   }
 }

@@ -30,9 +30,7 @@ export function valueKey(value: Datum, type: FieldType): string {
 
 /** The position of a value in a column's order: at a key, just after one, or outside the column's range. */
 export type KeyPosition =
-  | { readonly kind: 'at' | 'behind'; readonly key: string }
-  | { readonly kind: 'below' }
-  | { readonly kind: 'above' };
+  { readonly kind: 'at' | 'behind'; readonly key: string } | { readonly kind: 'below' } | { readonly kind: 'above' };
 
 /** Returns undefined if the two types do not compare in the order of the column's keys. */
 export function keyPositionOf(value: Datum, from: FieldType, column: FieldType): KeyPosition | undefined {

@@ -156,7 +156,7 @@ export async function forEachKvPair(
   range: KeyRange,
   visit: (key: Key, value: Uint8Array) => void,
 ): Promise<void> {
-  for (let start: Key | undefined = range.start; start !== undefined; ) {
+  for (let start: Key | undefined = range.start; start !== undefined;) {
     const scanner = reader.scan({ start, end: range.end }, { limit: PAGE_ROWS });
     const page = await firstPage(scanner, PAGE_ROWS);
     for (const { key, value } of page) visit(key, value);

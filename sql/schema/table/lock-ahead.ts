@@ -38,7 +38,7 @@ export interface LockAheadSteps {
 
 /** Processes `count` rows in order, batch by batch. */
 export async function forEachLockingAhead(session: WriteSession, count: number, steps: LockAheadSteps): Promise<void> {
-  for (let at = 0; at < count; ) {
+  for (let at = 0; at < count;) {
     try {
       const locked = await steps.lock(at, Math.min(count, at + LOCK_BATCH_ROWS));
       const end = Math.min(count, at + (locked > 0 ? locked : UNBATCHED_ROWS_AFTER_FAILURE));

@@ -27,9 +27,7 @@ export type Commands<In extends Session = Session> = { readonly [K in CommandKin
 
 /** The rows of a command, a query that selects them, or a function that sends them. */
 export type CommandResult =
-  | ResultRows
-  | { readonly query: string }
-  | ((answer: ResultDestination) => ValueOrPromise<void>);
+  ResultRows | { readonly query: string } | ((answer: ResultDestination) => ValueOrPromise<void>);
 
 /** A command that returns its result instead of sending it. If it returns nothing, the client gets an OK packet. */
 export type Command<S, In extends Session = Session> = (

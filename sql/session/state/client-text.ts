@@ -144,7 +144,7 @@ class SqlToUtf8Converter {
     const start = content.byteOffset - this.#sql.byteOffset;
     let text = '';
     let from = 0;
-    for (let at = 0; at < content.length; ) {
+    for (let at = 0; at < content.length;) {
       const width = this.#characterBytesAt(start + at);
       if (width === 2 && content[at + 1] === BACKSLASH) {
         text += `${sql.slice(from, at + 2)}\\`;

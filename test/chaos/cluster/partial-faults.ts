@@ -123,7 +123,7 @@ async function untilLeadsNothing({ cluster }: Tools, member: Member, role: Parti
 
 async function whileStalling({ disks }: Tools, name: string, work: Promise<unknown>): Promise<void> {
   const done = work.then(() => true);
-  for (let isDone = false; !isDone; ) {
+  for (let isDone = false; !isDone;) {
     disks?.freeze(name);
     isDone = await Promise.race([done, delay(STALL_MS, false)]).finally(() => disks?.thaw(name));
   }

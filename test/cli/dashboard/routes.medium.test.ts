@@ -67,7 +67,7 @@ test("/kill ends a statement only if the request has the page's token and a vali
     const sleep = sleeper.query('SELECT SLEEP(60) AS woken');
     const dashboard = await DashboardClient.open(server.statusPort);
     const isRunning = "SELECT 1 FROM information_schema.PROCESSLIST WHERE INFO LIKE 'SELECT SLEEP%'";
-    for (let rows: unknown[] = []; rows.length === 0; ) [rows] = await client.query<RowDataPacket[]>(isRunning);
+    for (let rows: unknown[] = []; rows.length === 0;) [rows] = await client.query<RowDataPacket[]>(isRunning);
     assert.equal((await dashboard.view('activity')).running[0]?.id, sleeper.threadId);
     const id = String(sleeper.threadId);
     assert.equal(await dashboard.kill({ id, token: 'x'.repeat(dashboard.token.length) }), 403);

@@ -32,7 +32,7 @@ async function dumpBinlog(port: number, commits: number): Promise<void> {
     client.send(packet(0, Buffer.from("\x03SET @source_binlog_checksum = 'CRC32'")));
     await client.receive();
     client.send(packet(0, Buffer.from([0x12, 4, 0, 0, 0, 0, 0, 7, 0, 0, 0])));
-    for (let seen = 0; seen < commits; ) {
+    for (let seen = 0; seen < commits;) {
       const event = await client.receive();
       assert.equal(event?.[0], 0, event?.toString('latin1'));
       if (event?.[5] === EVENT.xid) seen++;

@@ -56,7 +56,7 @@ function isComment(line: string): boolean {
 /** Records for MySQL in file order; stops at a `halt` that applies. */
 export function* parseRecords(text: string): Generator<SltRecord> {
   const lines = text.split(/\r?\n/);
-  for (let at = 0; at < lines.length; ) {
+  for (let at = 0; at < lines.length;) {
     const conditions: string[] = [];
     while (at < lines.length && (lines[at] === '' || isComment(lines[at] ?? ''))) at++;
     while (/^(skipif|onlyif)\s/.test(lines[at] ?? '')) {

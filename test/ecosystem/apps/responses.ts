@@ -91,7 +91,7 @@ export async function readResponse(server: ProtocolClient, command: number): Pro
       payloads.push(payload);
     }
   };
-  for (let status: number = Status.MORE_RESULTS_EXISTS; (status & Status.MORE_RESULTS_EXISTS) !== 0; ) {
+  for (let status: number = Status.MORE_RESULTS_EXISTS; (status & Status.MORE_RESULTS_EXISTS) !== 0;) {
     const first = await next();
     if (first[0] === ERROR) break;
     if (command === Command.STMT_PREPARE) {

@@ -153,7 +153,7 @@ await attempt('a statement that is killed', () =>
     const sleeping = to.query('SELECT SLEEP(30)');
     await withConnection({}, async (killer) => {
       const find = "SELECT COUNT(*) FROM information_schema.processlist WHERE id = ? AND info LIKE '%SLEEP%'";
-      for (let running = 0; running === 0; ) {
+      for (let running = 0; running === 0;) {
         const [rows] = await killer.query(find, [to.threadId]);
         running = Number((rows as number[][])[0]?.[0]);
       }

@@ -62,7 +62,7 @@ export class Workload {
       port,
       [`CREATE DATABASE ${database} COLLATE ${drawCollation(choices)}`],
       async (connection) => {
-        for (const count = choices.between(2, 4); tables.length < count; ) {
+        for (const count = choices.between(2, 4); tables.length < count;) {
           if (this.refused > MAX_REFUSED_TABLES) throw new Error('the source refuses all tables');
           await this.#run(connection, [schema.createTable()]);
         }

@@ -7,14 +7,7 @@ import type { Trace } from '../support/trace.ts';
 import type { StoreProcess } from './process.ts';
 
 export type FaultKind =
-  | 'crash'
-  | 'restart'
-  | 'full-disk'
-  | 'disk-error'
-  | 'full-engine'
-  | 'engine-error'
-  | 'slow-disk'
-  | 'clock-jump';
+  'crash' | 'restart' | 'full-disk' | 'disk-error' | 'full-engine' | 'engine-error' | 'slow-disk' | 'clock-jump';
 
 export const ALL_FAULTS: readonly FaultKind[] = [
   'crash',

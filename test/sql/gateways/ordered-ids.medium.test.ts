@@ -120,7 +120,7 @@ for (const hasSequencer of [true, false]) {
       const rows = Array.from({ length: count }, (_, i) => `(${10 + 100 * i})`);
       const importing = left.start(`${verb} INTO d.t (id) VALUES ${rows.join(', ')}, (5)`);
       const waits = 'SELECT COUNT(*) FROM performance_schema.data_lock_waits';
-      for (const observer = a.session(); Number(await observer.query(waits)) === 0; );
+      for (const observer = a.session(); Number(await observer.query(waits)) === 0;);
       assert.equal(await generate(right), 11 + 100 * (count - 1));
       await blocker.query('ROLLBACK');
       await world.settle(importing);

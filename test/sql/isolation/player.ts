@@ -144,7 +144,7 @@ class Player {
   async #settle(): Promise<void> {
     const deadlineMs = performance.now() + PATIENCE_MS;
     const busy = (): Session[] => [...this.#sessions.values()].filter(({ queue }) => queue.length > 0);
-    for (let reports = 0; busy().length > 0; ) {
+    for (let reports = 0; busy().length > 0;) {
       if (performance.now() > deadlineMs) {
         this.#hasDiverged = true;
         return;

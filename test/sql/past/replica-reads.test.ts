@@ -103,7 +103,7 @@ test('only reads are routed to the replicas that tidb_replica_read selects', asy
   const now = async () => (await sql.query('select now(3)')).rows[0]?.[0] ?? '';
   // As a server does from its start. For an earlier time the recorded clock jumps would be read, too.
   await sql.session.session.server.clockHistory.observe();
-  for (const start = await now(); (await now()) === start; );
+  for (const start = await now(); (await now()) === start;);
   const both = { replicaRead: 'leader-and-follower' };
   // The schema of that time comes from the leaders, before the data.
   const past = 'select * from t as of timestamp now(6) where a = 3';

@@ -43,7 +43,7 @@ test('statements are counted by account, user and host', async () => {
   assert.deepEqual(await rowsOf(root, examined), [{ examined: 3 }, { examined: 6 }]);
   const accounts =
     "SELECT current_connections AS now, total_connections AS ever FROM performance_schema.accounts WHERE user = 'app'";
-  for (let now = 2; now > 1; ) now = Number((await rowsOf(root, accounts))[0]?.['now']);
+  for (let now = 2; now > 1;) now = Number((await rowsOf(root, accounts))[0]?.['now']);
   assert.deepEqual(await rowsOf(root, accounts), [{ now: 1, ever: 2 }]);
   await root.execute('TRUNCATE TABLE performance_schema.events_statements_summary_by_user_by_event_name');
   assert.deepEqual(await rowsOf(root, counted), []);

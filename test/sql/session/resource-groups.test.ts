@@ -116,7 +116,7 @@ test('the QUERY_LIMIT of a resource group kills a runaway query, and its WATCH o
   await client.query('SET RESOURCE GROUP short');
   await assert.rejects(client.query('SELECT SLEEP(20) FROM t WHERE id = 1'), { errno: 8253 });
   const watches = 'SELECT id AS id, action AS action, watch AS watch FROM information_schema.runaway_watches';
-  for (let known = 0; known === 0; ) known = (await rowsOf(root, watches)).length;
+  for (let known = 0; known === 0;) known = (await rowsOf(root, watches)).length;
   await assert.rejects(client.query('SELECT SLEEP(0) FROM t WHERE id = 2'), { errno: 8254 });
   await client.query('SELECT 1');
   const [watch] = await rowsOf(root, watches);

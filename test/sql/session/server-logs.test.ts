@@ -90,7 +90,7 @@ test('the general log has everything that clients send', async () => {
   await other.query('SET sql_log_off = 1');
   await other.query('SELECT 8');
   await other.end();
-  for (let open = 2; open > 1; ) open = (await rowsOf(root, 'SHOW PROCESSLIST')).length;
+  for (let open = 2; open > 1;) open = (await rowsOf(root, 'SHOW PROCESSLIST')).length;
   await root.query('SET GLOBAL general_log = OFF');
   const text = await fileOf('general.log');
   assert.match(text, /Z\t +\d+ Connect\troot@localhost on d using TCP\/IP\n/);

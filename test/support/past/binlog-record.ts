@@ -29,7 +29,7 @@ const [STOP_EVENT, ROTATE_EVENT, GTID_EVENT] = [3, 4, 33];
 /** Yields the transactions that are known to be complete, because another event or `endPosition` follows them. */
 function* transactionsOf(file: string, bytes: Buffer, endPosition: number | undefined): Generator<Transaction> {
   let start: number | undefined;
-  for (let at = FIRST_EVENT; at <= bytes.length; ) {
+  for (let at = FIRST_EVENT; at <= bytes.length;) {
     const size = at + HEADER_BYTES <= bytes.length ? bytes.readUInt32LE(at + SIZE_OFFSET) : 0;
     const type = bytes[at + TYPE_OFFSET] ?? 0;
     if (start !== undefined && (at === endPosition || [STOP_EVENT, ROTATE_EVENT, GTID_EVENT].includes(type))) {

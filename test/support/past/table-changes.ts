@@ -194,7 +194,7 @@ export function planChange(tables: DatabaseModel, random: Random, sizes: Sizes, 
   const name = empty ?? filled[random.below(Math.max(1, filled.length))] ?? '';
   const context = { random, sizes, name, table: tables.get(name) ?? EMPTY, freeName, tables };
   if (empty !== undefined) return fill(context);
-  for (const left = used.length === 0 ? [] : [...kinds]; left.length > 0; ) {
+  for (const left = used.length === 0 ? [] : [...kinds]; left.length > 0;) {
     const change = PLANNERS[left.splice(random.below(left.length), 1)[0]!](context);
     if (change !== undefined) return change;
   }

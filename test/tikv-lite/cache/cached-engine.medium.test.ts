@@ -205,7 +205,7 @@ test('a large scan does not displace the hot set', async () => {
   const engine = new CachedEngine(inner, { cachedRange: everything, quotaBytes: 200 * 700 });
   const hot: KeyRange = { start: keyOf('hot'), end: keyOf('hou') };
   for (let i = 0; i < 3; i++) await engine.scan(hot, 1000, false);
-  for (let start = keyOf('cold'); ; ) {
+  for (let start = keyOf('cold'); ;) {
     const page = await engine.scan({ start, end: keyOf('cole') }, 100, false);
     if (page.length < 100) break;
     start = `${page.at(-1)?.key}\0` as Key;

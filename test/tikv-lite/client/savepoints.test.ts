@@ -106,7 +106,7 @@ for (const largeWrites of [undefined, 2])
           const found = new Map<string, string | null>();
           let sizeBytes = 0;
           const whole = { start: '' as Key };
-          for (const view = buffer.view(whole, false); ; ) {
+          for (const view = buffer.view(whole, false); ;) {
             const next = view.next();
             if (next.done === true) break;
             const [k, write] = next.value;

@@ -48,7 +48,7 @@ for (const [seed, isTight, transfers] of [
       while (left-- > 0) await (i === 0 && seed % 2 === 0 ? pipelined.transfer() : bank.transfer(client.storage));
     };
     const cutter = async (): Promise<void> => {
-      for (let resolvedTs = folding.resolvedTs; left > 0; ) {
+      for (let resolvedTs = folding.resolvedTs; left > 0;) {
         await new Promise<void>((resolve) => {
           world.queue.schedule(random.below(400), resolve);
         });

@@ -64,7 +64,7 @@ export function recordingDisk(): { disk: Disk; reads: FileRead[] } {
 /** Scans a whole range, page by page. */
 export async function packedScan(engine: LevelEngine, range: KeyRange, pageSize: number): Promise<KvPair[]> {
   const found: KvPair[] = [];
-  for (let start: Key | undefined = range.start; start !== undefined; ) {
+  for (let start: Key | undefined = range.start; start !== undefined;) {
     const page = await engine.scanPacked({ ...range, start }, pageSize);
     if (page.pairs.count > pageSize) throw new Error(`a page has ${page.pairs.count} pairs`);
     for (const { key, value } of page.pairs.toPairs()) found.push({ key, value: Buffer.from(value) });

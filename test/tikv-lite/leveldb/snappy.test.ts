@@ -9,7 +9,7 @@ import { temporaryDirectory } from '../kv/temporary-directory.ts';
 /** Returns a mix of random bytes and of repeats at short and long distances. */
 function mixed(random: SeededRandom, length: number): Buffer {
   const bytes = Buffer.alloc(length);
-  for (let at = 0; at < length; ) {
+  for (let at = 0; at < length;) {
     const back = random.below(2) * random.below(1 << random.below(17));
     for (const end = Math.min(length, at + random.below(1 << random.below(18))); at < end; at++)
       bytes[at] = back === 0 || back > at ? random.below(256) : bytes[at - back]!;

@@ -60,7 +60,7 @@ class Table {
 
   async first(count: number, reverse: boolean, at = this.now, range: KeyRange = { start: keyOf('') }) {
     const keys: string[] = [];
-    for (let rest: KeyRange | undefined = range; rest !== undefined && keys.length < count; ) {
+    for (let rest: KeyRange | undefined = range; rest !== undefined && keys.length < count;) {
       const page = await readPage(this.#reader, rest, readTsOf(ts(at)), count - keys.length, reverse);
       keys.push(...page.pairs.map(({ key }) => key));
       rest = page.rest;
@@ -71,7 +71,7 @@ class Table {
   /** Counts the rows by reading packed pages. */
   async count(at = this.now, range: KeyRange = { start: keyOf('') }): Promise<number> {
     let count = 0;
-    for (let rest: KeyRange | undefined = range; rest !== undefined; ) {
+    for (let rest: KeyRange | undefined = range; rest !== undefined;) {
       const page: PackedScanPage | undefined = await readPackedPage(this.#reader, rest, readTsOf(ts(at)), 100);
       assert.ok(page !== undefined);
       count += page.rows.count;

@@ -61,7 +61,7 @@ test('a scan into a single packed buffer returns the same rows as an ordinary sc
       const at = readTsOf((BigInt(tick) * 0x8000_0000n + 7n) as Ts);
       const whole: KeyRange = { start: 't' as Key, end: 'u' as Key };
       const found: KvPair[] = [];
-      for (let rest: KeyRange | undefined = whole; rest !== undefined; ) {
+      for (let rest: KeyRange | undefined = whole; rest !== undefined;) {
         const page = await readPackedPage(engine, rest, at, limit);
         assert.ok(page !== undefined);
         found.push(...page.rows.toPairs());

@@ -172,7 +172,7 @@ async function commitNewKeyBatches(
   mutations: LargeMutationList,
 ): Promise<CommitResult> {
   let commitTs = committing.startTs;
-  for (let at = 0; at < mutations.length; ) {
+  for (let at = 0; at < mutations.length;) {
     const end = mutations.endOfPiece(at, NEW_KEYS_PER_BATCH, NEW_KEY_BATCH_BYTES);
     const batch = mutations.slice(at, end);
     at = end;

@@ -191,7 +191,7 @@ export class KeyLocks implements LockPrefetcher {
     const isSingle = (key: Key): boolean => this.#isLockedOrWritten(key, locking);
     try {
       let obstacle: Key | undefined;
-      for (let i = 0; i < keys.length && !encounteredSharedLock(locking); ) {
+      for (let i = 0; i < keys.length && !encounteredSharedLock(locking);) {
         const key = keys[i]!;
         const region = await this.#waiter.waitInterruptibly(this.#context.router.locate(key));
         const run = lockBatchAt(region.range, keys, i, (next) => next === obstacle || isSingle(next));

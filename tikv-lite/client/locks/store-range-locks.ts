@@ -172,7 +172,7 @@ export class StoreRangeLocks implements RangeLocks {
     if (first === undefined) return undefined;
     let count = 0;
     const reply = this.#sendLockRequest(first, waitLimit, (region) => {
-      for (count = 1; count < MAX_BATCH_INTENTS && count < keys.length && keys[count]! < endOf(region.range); ) count++;
+      for (count = 1; count < MAX_BATCH_INTENTS && count < keys.length && keys[count]! < endOf(region.range);) count++;
       const attached = count < keys.length ? this.attachIntents(region, { keys: keys.slice(count) }) : undefined;
       return { locks: NONE, intents: keys.slice(0, count), readTs: NO_TS, isInstant: false, attached };
     });
@@ -308,7 +308,7 @@ export class StoreRangeLocks implements RangeLocks {
     if (!this.combinesRequests || !regions.every(isBeside)) return undefined;
     let parts = 0;
     for (const { range } of reads) {
-      for (let { start } = range; start < endOf(range); ) {
+      for (let { start } = range; start < endOf(range);) {
         const region = context.router.locate(start);
         if (isPromise(region) || !isBeside(region) || ++parts > MAX_READS_IN_PREWRITE) return undefined;
         start = endOf(region.range);

@@ -44,7 +44,7 @@ export async function validateReads(
       read.range,
       newBackOff(context, undefined, waiter.checkInterrupted),
       async (region, part) => {
-        for (let { start } = part; start < endOf(part); ) {
+        for (let { start } = part; start < endOf(part);) {
           waiter.checkInterrupted?.();
           start = await comparePages(validation, region, { ...read, range: { start, end: part.end } }, commitTs);
         }
@@ -116,7 +116,7 @@ async function readPastWriters(
   const backOff = newBackOff(context, undefined, waiter.checkInterrupted);
   const [locks, passed] = [new PassedLocks(context.resolver, ts), new Set<Ts>()];
   locks.bypass.ignored.add(startTs);
-  for (let deadlineMs: number | undefined; ; ) {
+  for (let deadlineMs: number | undefined; ;) {
     const page = await region.scan(range, readTsOf(ts), PAIRS_PER_PAGE, false, locks.bypass);
     if (!(page instanceof LockedRead)) return page;
     const blocked = await locks.pass([page.lock], passed, backOff);

@@ -96,7 +96,7 @@ export class RangeWaits {
   async #scanLocks(range: KeyRange): Promise<LockPage | undefined> {
     const { router } = this.#context;
     const backOff = newBackOff(this.#context);
-    for (let refusals = 0; refusals < MAX_SCAN_LOCK_REJECTIONS; ) {
+    for (let refusals = 0; refusals < MAX_SCAN_LOCK_REJECTIONS;) {
       const region = await router.locate(range.start);
       const part = clipRange(range, region.range);
       try {

@@ -166,7 +166,7 @@ export class ForeignKeyChecks implements TransactionForeignKeyChecks {
   #requireNoChildRowLocks(range: KeyRange): Promise<void> {
     const { context, startTs } = this.#dependencies;
     return forEachRangePart(context, range, this.#newBackOff(), async (region, part) => {
-      for (let { start } = part; start < endOf(part); ) {
+      for (let { start } = part; start < endOf(part);) {
         const locks = await region.scanLocks({ start, end: part.end }, LOCKS_PER_PAGE, MAX_TS);
         for (const lock of locks)
           if (lock.kind === 'put' && lock.startTs !== startTs && !(await this.#isResolved(lock)))
@@ -181,7 +181,7 @@ export class ForeignKeyChecks implements TransactionForeignKeyChecks {
     const { context, startTs } = this.#dependencies;
     const backOff = this.#newBackOff();
     return forEachRangePart(context, range, backOff, async (region, part) => {
-      for (let rest: KeyRange | undefined = part; rest !== undefined && rest.start < endOf(rest); ) {
+      for (let rest: KeyRange | undefined = part; rest !== undefined && rest.start < endOf(rest);) {
         const page: ScanPage | LockedRead = await region.scan(rest, readTsOf(ts), PAIRS_PER_PAGE, false, {
           ignored: new Set([startTs]),
         });

@@ -133,7 +133,7 @@ export class BlockDecoder {
   /** Returns the offset of the last restart point with a smaller key, because one with the same key may be an old version. */
   #restartPointBefore(key: KeySlice): number {
     let found = this.#start;
-    for (let low = 1, high = this.#restartPointCount; low < high; ) {
+    for (let low = 1, high = this.#restartPointCount; low < high;) {
       const middle = (low + high) >>> 1;
       const entryAt = this.#start + this.#source.getUint32(this.#restartArrayOffset + 4 * middle, true);
       this.#readOffset = entryAt;

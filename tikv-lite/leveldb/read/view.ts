@@ -142,7 +142,7 @@ export class LsmReadView {
     reverse: boolean,
     list: PairList,
   ): ValueOrPromise<readonly KvPair[]> {
-    for (let rest = range; rest !== undefined && list.count < limit; ) {
+    for (let rest = range; rest !== undefined && list.count < limit;) {
       const part = this.#mask!.firstPartOf(rest, reverse);
       const scanned = this.#mergeScan(new ScanRequest(part.range, limit, reverse), list, false, part.tombstone);
       if (isPromise(scanned)) return scanned.then(() => this.#scanParts(part.rest, limit, reverse, list));

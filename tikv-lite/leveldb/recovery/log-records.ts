@@ -23,7 +23,7 @@ export interface LogRecord {
  */
 export function* intactRecords(file: Uint8Array, from = 0): Generator<LogRecord> {
   let fragments: Uint8Array[] = [];
-  for (let at = from; at + HEADER_BYTES <= file.length; ) {
+  for (let at = from; at + HEADER_BYTES <= file.length;) {
     const left = BLOCK_BYTES - (at % BLOCK_BYTES);
     if (left < HEADER_BYTES) {
       at += left;

@@ -61,7 +61,7 @@ export function uncompress(
 /** Fills the output up to `last` from the input up to `end`, and returns the number of input bytes consumed. */
 function uncompressFragment(end: number, last: number): number {
   let from = 0;
-  for (let filled = OUTPUT_OFFSET; filled < last; ) {
+  for (let filled = OUTPUT_OFFSET; filled < last;) {
     const word = scratchView.getInt32(from, true);
     const kind = word & 3;
     let length = 1 + ((word >>> 2) & 63);

@@ -62,7 +62,7 @@ async function verifyTable(file: TableFile, sizeBytes: number): Promise<void> {
 /** Returns the blocks that an index block lists. */
 function blocksIn(index: Uint8Array): readonly Block[] {
   const blocks: Block[] = [];
-  for (const cursor = new Cursor(index, 0, entriesEnd(index)); cursor.at < cursor.end; ) {
+  for (const cursor = new Cursor(index, 0, entriesEnd(index)); cursor.at < cursor.end;) {
     cursor.varint();
     const keyLength = cursor.varint();
     cursor.varint();

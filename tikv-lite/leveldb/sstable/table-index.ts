@@ -22,7 +22,7 @@ export class TableIndex {
     const separators = new Uint8Array(contents.length);
     const separatorOffsets = [0];
     let filled = 0;
-    for (const cursor = new Cursor(contents, 0, entriesEnd(contents)); cursor.at < cursor.end; ) {
+    for (const cursor = new Cursor(contents, 0, entriesEnd(contents)); cursor.at < cursor.end;) {
       if (cursor.varint() !== 0) throw new DamagedTableError('corrupt SSTable index: keys share a prefix');
       const keyLength = cursor.varint();
       cursor.varint();

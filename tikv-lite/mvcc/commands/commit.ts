@@ -21,8 +21,7 @@ export interface CommitRequest extends TransactionKeys {
 }
 
 export type CommandResult =
-  | { readonly kind: 'ok'; readonly changes: Changes }
-  | { readonly kind: 'failed'; readonly error: KeyError };
+  { readonly kind: 'ok'; readonly changes: Changes } | { readonly kind: 'failed'; readonly error: KeyError };
 
 export function commit(reader: MvccReader, request: CommitRequest): CommandResult {
   const { startTs, commitTs } = request;

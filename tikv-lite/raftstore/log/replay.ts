@@ -182,7 +182,7 @@ async function readSegment(
 
 /** Returns the offset at which the records end according to their headers. */
 function endOfRecords(bytes: Buffer, seed: number): number {
-  for (let offset = FILE_HEADER_BYTES; ; ) {
+  for (let offset = FILE_HEADER_BYTES; ;) {
     const header = readRecordHeader(bytes, offset, seed);
     if (header === undefined) return offset;
     offset += recordLength(header.payloadLength);

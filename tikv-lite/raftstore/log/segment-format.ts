@@ -56,8 +56,7 @@ export function encodeFileHeader(segmentId: number): Buffer {
 }
 
 export type FileHeader =
-  | { readonly kind: 'valid'; readonly formatVersion: number; readonly segmentId: number }
-  | { readonly kind: 'damaged' };
+  { readonly kind: 'valid'; readonly formatVersion: number; readonly segmentId: number } | { readonly kind: 'damaged' };
 
 export function decodeFileHeader(bytes: Buffer): FileHeader {
   if (bytes.byteLength < FILE_HEADER_BYTES || !bytes.subarray(0, MAGIC.byteLength).equals(MAGIC))

@@ -98,7 +98,7 @@ export class ContentsVerifier {
 
   /** Throws when the bytes are not what was sent. */
   take(bytes: Uint8Array): void {
-    for (let at = 0; at < bytes.byteLength; ) {
+    for (let at = 0; at < bytes.byteLength;) {
       if (this.#isComplete) throw new Error('corrupt snapshot: data after the end marker');
       at += this.#payloadLeft > 0 ? this.#consumePayload(bytes.subarray(at)) : this.#consumeHeader(bytes.subarray(at));
     }

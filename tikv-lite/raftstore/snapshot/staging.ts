@@ -87,7 +87,7 @@ export class StagingArea {
   async *read(point: SnapshotPoint): AsyncGenerator<readonly KvPair[]> {
     const file = await this.#disk.open(this.#pathOf(point), { create: false });
     try {
-      for (let at = 0; ; ) {
+      for (let at = 0; ;) {
         const header = readBlockHeader(asBuffer(await file.read(at, BLOCK_HEADER_BYTES)));
         if (header.payloadLength === 0) return;
         const payload = asBuffer(await file.read(at + BLOCK_HEADER_BYTES, header.payloadLength));

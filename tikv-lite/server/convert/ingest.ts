@@ -21,7 +21,7 @@ export function ingestToProto(request: IngestRequest): kvrpcpb.IngestRequest {
 export function ingestFromProto({ pairs: packed, asOf, areDistinct }: kvrpcpb.IngestRequest): IngestRequest | string {
   const pairs: KvPair[] = [];
   try {
-    for (const reader = new ByteReader(packed); !reader.atEnd; )
+    for (const reader = new ByteReader(packed); !reader.atEnd;)
       pairs.push({ key: reader.key(), value: reader.sizedBytes() });
   } catch (error) {
     reportIfDecoderBug(error);

@@ -72,7 +72,7 @@ export function* decodeRows(rows: ComputedRows, types: readonly FieldType[], bat
   const boxes = rows.shapes.map(({ form }) => valueDecoderFor(form));
   // Only values from a pool can be long, so those columns are decoded first and determine the length of a batch.
   const pooled = rows.shapes.flatMap(({ form }, c) => (form.kind === 'id' ? [c] : []));
-  for (let from = 0; from < rows.count; ) {
+  for (let from = 0; from < rows.count;) {
     const maxLength = Math.min(batchRows, rows.count - from);
     const columns = types.map((type) => ({ kind: 'plain', type, values: new Array<Datum>(maxLength) }) as const);
     let length = 0;

@@ -99,7 +99,7 @@ function writeBackSortedRange(
   ties: number[],
 ): void {
   const shift = start - from;
-  for (let first = from; first < to && first + shift < keep; ) {
+  for (let first = from; first < to && first + shift < keep;) {
     let end = first;
     for (const word = words[first]!; end < to && words[end] === word; end++) order[end + shift] = rows[end]!;
     if (end - first > 1) ties.push(first + shift, end + shift);

@@ -71,7 +71,7 @@ function endOfFirstCharacters(bytes: Uint8Array, { start, end }: ByteRange, coun
 /** Returns where the last `count` characters start, or −1 if there are fewer. */
 function startOfLastCharacters(bytes: Uint8Array, { start, end }: ByteRange, count: number): number {
   let at = end;
-  for (let seen = 0; seen < count; ) {
+  for (let seen = 0; seen < count;) {
     if (--at < start) return -1;
     if (!isUtf8Continuation(bytes[at]!)) seen++;
   }

@@ -157,7 +157,7 @@ export class TextOrder {
     const weights = this.#weights;
     const end = this.#padSpace ? this.#startOfPadding(bytes, start, stop) : stop;
     let hash = 1;
-    for (let at = start; at < end; ) {
+    for (let at = start; at < end;) {
       const lead = bytes[at]!;
       const known = lead < 0x80 ? weights[lead]! : 0;
       if (known > 0) {

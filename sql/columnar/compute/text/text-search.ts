@@ -96,7 +96,7 @@ class LikeCondition implements DictionaryEntryCondition {
     results.fill(FALSE);
     const total = run.ends[run.count]!;
     const search = (find: (from: number) => number, width: number, isMatch: boolean): void => {
-      for (let entry = 0, at = find(0); at >= 0 && at < total; ) {
+      for (let entry = 0, at = find(0); at >= 0 && at < total;) {
         while (run.ends[entry + 1]! <= at) entry++;
         const end = run.ends[entry + 1]!;
         const isInside = at + width <= end;

@@ -34,7 +34,7 @@ export class LongDivision {
     const sign = x < 0 === y < 0 ? 1 : -1;
     let rest = Math.abs(x);
     // The first round divides the dividend itself, and its factor of 0 clears the last quotient.
-    for (let left = this.#decimalShift, factor = 0; ; ) {
+    for (let left = this.#decimalShift, factor = 0; ;) {
       const digits = Math.floor(rest / divisor);
       rest -= digits * divisor;
       let carry = sign * digits;

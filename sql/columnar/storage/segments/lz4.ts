@@ -27,7 +27,7 @@ export function compress(input: Uint8Array): Uint8Array {
   const recent = new Int32Array(2 ** (32 - hashShift));
   let written = 0;
   let anchor = 0;
-  for (let at = 1; at < length - TAIL_BYTES_WITHOUT_MATCH; ) {
+  for (let at = 1; at < length - TAIL_BYTES_WITHOUT_MATCH;) {
     const word = words.getInt32(at, true);
     const next = words.getUint16(at + MIN_MATCH, true);
     const slot = (Math.imul(word, 0x9e3779b1) + Math.imul(next, 0x85ebca6b)) >>> hashShift;

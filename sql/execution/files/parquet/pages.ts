@@ -44,7 +44,7 @@ export async function* dataPages(
   const start = Number(chunk.dictionary_page_offset || chunk.data_page_offset);
   const end = Math.min(file.sizeBytes, start + Number(chunk.total_compressed_size));
   let dictionary: ValueAccessor | undefined;
-  for (let at = start, remaining = Number(chunk.num_values); at < end && remaining > 0; ) {
+  for (let at = start, remaining = Number(chunk.num_values); at < end && remaining > 0;) {
     const [header, headerBytes] = await readHeader(file, at, end);
     const page = `the page at ${at} of column ${pathInSchema.join('.')}`;
     const bytes = await readBody(file, header, at + headerBytes, page);

@@ -75,7 +75,7 @@ export function discardRelayLog(transaction: Transaction, channel: string): KeyR
 
 /** Returns false if `mustStop`, which is asked between transactions, has ended the deletion early. */
 export async function deleteSegments(storage: Storage, range: KeyRange, mustStop = () => false): Promise<boolean> {
-  for (let start: Key | undefined = range.start; start !== undefined; ) {
+  for (let start: Key | undefined = range.start; start !== undefined;) {
     const rest: KeyRange = { ...range, start };
     start = await inTransaction(storage, async (transaction) => {
       const limit = DELETED_KEYS_PER_TRANSACTION;

@@ -95,7 +95,7 @@ export class Conversation {
 
   /** All results of a statement. With `cursor` the rows stay at the server. */
   async results(format: 'text' | 'binary', files?: readonly Buffer[]): Promise<void> {
-    for (let status = Status.MORE_RESULTS_EXISTS as number; (status & Status.MORE_RESULTS_EXISTS) !== 0; ) {
+    for (let status = Status.MORE_RESULTS_EXISTS as number; (status & Status.MORE_RESULTS_EXISTS) !== 0;) {
       const packet = await this.#client.receive();
       const first = packet.payload[0];
       if (first === 0xfb) {

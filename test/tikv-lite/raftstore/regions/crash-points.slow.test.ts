@@ -26,7 +26,7 @@ function leaderFor(cluster: Cluster, letter: string): RegionAdmin | undefined {
 
 /** Writes ascending numbers to one letter, wherever it lives, one after the other. */
 async function write(run: Run, letter: string): Promise<void> {
-  for (let value = (run.attempted.get(letter) ?? 0) + 1; !run.isOver; ) {
+  for (let value = (run.attempted.get(letter) ?? 0) + 1; !run.isOver;) {
     run.attempted.set(letter, value);
     try {
       const leader = leaderFor(run.cluster, letter);
