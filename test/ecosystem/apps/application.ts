@@ -20,8 +20,8 @@ const POLL_INTERVAL_MS = 100;
 
 export interface Application extends Needs {
   readonly name: string;
-  /** Installs and uses the application. Throws if it shows something unexpected. */
-  check(site: Site): Promise<void>;
+  /** Installs and uses the application. Throws if it shows something unexpected. `shoalPort` bypasses the proxy. */
+  check(site: Site, shoalPort: number): Promise<void>;
 }
 
 /** The password of every application's administrator. */

@@ -18,7 +18,7 @@ function tool(site: Site, name: string, args: readonly string[], expectedCode = 
   return site.run(['perl', join(unpacked('percona'), 'usr/bin', `pt-${name}`), ...offline, ...args], {}, expectedCode);
 }
 
-function dsn({ port, database }: Site, table?: string): string {
+function dsn({ port, database }: Pick<Site, 'port' | 'database'>, table?: string): string {
   return `h=127.0.0.1,P=${port},u=root${table === undefined ? '' : `,D=${database},t=${table}`}`;
 }
 
@@ -98,17 +98,18 @@ async function inspect(site: Site): Promise<void> {
   assert.match(await tool(site, 'show-grants', ['--only', 'clerk', dsn(site)]), /GRANT SELECT, UPDATE ON .*`orders`/);
 }
 
-async function logDeadlock(site: Site): Promise<void> {
-  const { sql, port, database } = site;
-  const other = await createConnection({ host: '127.0.0.1', port, user: 'root', database });
+/** Connects to Shoal directly, because each server has its own connection ids, victim and monitor output. */
+async function logDeadlock(site: Site, port: number): Promise<void> {
+  const { database } = site;
+  const connect = () => createConnection({ host: '127.0.0.1', port, user: 'root', database });
+  const [sql, other] = [await connect(), await connect()];
   const update = (id: number): string => `UPDATE orders SET paid = 0 WHERE id = ${id}`;
   for (const statement of ['BEGIN', update(1)]) await sql.query(statement);
   for (const statement of ['BEGIN', update(2)]) await other.query(statement);
   await Promise.allSettled([sql.query(update(2)), other.query(update(1))]);
-  await sql.query('ROLLBACK');
-  await other.end();
+  for (const connection of [sql, other]) await connection.end();
   const columns = ['--tab', '--columns', 'thread,user,db,tbl,idx,lock_type,query'];
-  const output = await tool(site, 'deadlock-logger', ['--iterations', '1', ...columns, dsn(site)]);
+  const output = await tool(site, 'deadlock-logger', ['--iterations', '1', ...columns, dsn({ port, database })]);
   assert.ok(
     output.includes([other.threadId, 'root', database, 'orders', 'PRIMARY', 'RECORD', update(1)].join('\t')),
     output,
@@ -120,7 +121,8 @@ export const percona: Application = {
   tools: ['perl'],
   debian: ['libdbd-mysql-perl'],
   prepare: [unpackCommand('percona', ['percona-toolkit'])],
-  async check(site) {
-    for (const step of [createTables, changeSchema, checksum, syncAndArchive, inspect, logDeadlock]) await step(site);
+  async check(site, shoalPort) {
+    for (const step of [createTables, changeSchema, checksum, syncAndArchive, inspect]) await step(site);
+    await logDeadlock(site, shoalPort);
   },
 };

@@ -20,12 +20,13 @@ const MAX_SHOWN_PROBLEMS = 40;
 const SHOWN_LOG_CHARACTERS = 1000;
 
 /** Prints the outcome and returns whether the application passed. */
-async function passes(application: Application, mirror: Mirror): Promise<boolean> {
+async function passes(application: Application, shoalPort: number, mysqlPort: number): Promise<boolean> {
+  const mirror = new Mirror(shoalPort, mysqlPort);
   const startedMs = performance.now();
   const site = await Site.create(await mirror.listen(), application.name);
   const failures: string[] = [];
   try {
-    await application.check(site);
+    await application.check(site, shoalPort);
   } catch (error) {
     failures.push(`${error instanceof Error ? error.stack : error}\n${site.log.slice(-SHOWN_LOG_CHARACTERS)}`);
   }
@@ -58,7 +59,7 @@ export async function runApps(names: readonly string[]): Promise<number> {
     for (const [i, application] of applications.entries()) {
       const missing = await ready[i];
       if (missing !== undefined) console.log(`${application.name}: failed, ${missing}`);
-      else if (await passes(application, new Mirror(shoal.sqlPort, mysql.port))) passed++;
+      else if (await passes(application, shoal.sqlPort, mysql.port)) passed++;
     }
   } finally {
     await shoal.stop();
