@@ -23,6 +23,8 @@ export interface CostOptions {
   readonly baseline?: string | undefined;
   /** Three nodes without TLS take the place of the single server. */
   readonly isAgainstInsecure?: boolean | undefined;
+  /** Loads the deployments at the same time, so that changes in the machine's speed affect all alike. */
+  readonly isTogether?: boolean | undefined;
   readonly threads: readonly number[];
   readonly warmUpSeconds: number;
   readonly seconds: number;
@@ -106,15 +108,19 @@ async function measure(deployment: Deployment, workload: Workload, seconds: numb
 
 /** The first deployment is the baseline. */
 async function compare(all: readonly Deployment[], workload: Workload, options: CostOptions): Promise<CostReport> {
-  for (const deployment of all) {
-    await workload.setUp?.(deployment);
-    // MySQL compiles nothing and moves nothing.
-    await measure(deployment, workload, deployment.storePorts.length > 0 ? options.warmUpSeconds : options.seconds);
-  }
+  const measureAll = async (secondsOf: (deployment: Deployment) => number): Promise<readonly Round[]> => {
+    const runs = all.map((deployment) => () => measure(deployment, workload, secondsOf(deployment)));
+    if (options.isTogether === true) return await Promise.all(runs.map((run) => run()));
+    const results: Round[] = [];
+    for (const run of runs) results.push(await run());
+    return results;
+  };
+  for (const deployment of all) await workload.setUp?.(deployment);
+  // MySQL compiles nothing and moves nothing.
+  await measureAll(({ storePorts }) => (storePorts.length > 0 ? options.warmUpSeconds : options.seconds));
   const rounds = all.map((): Round[] => []);
   for (let round = 0; round < options.rounds; round++)
-    for (const [at, deployment] of all.entries())
-      rounds[at]!.push(await measure(deployment, workload, options.seconds));
+    for (const [at, result] of (await measureAll(() => options.seconds)).entries()) rounds[at]!.push(result);
   const deployments = all.map(({ name }, at) => {
     const ratios = rounds[at]!.map(({ byProcess }, round) => {
       const [own, first] = [total(byProcess), total(rounds[0]![round]!.byProcess)];

@@ -6,6 +6,7 @@
  * profile of each cluster process to DIR. `costs` takes a list of thread counts, and its defaults are `--threads 8,64
  * --rows 100000`. With `--baseline CHECKOUT`, its ratios are relative to three nodes of another built version.
  * With `--against-insecure`, they are relative to three nodes without TLS.
+ * `--together` loads the deployments at the same time, which makes ratios of CPU time steadier.
  */
 
 import { parseArgs } from 'node:util';
@@ -42,6 +43,7 @@ export async function runClusterBench(argv: readonly string[]): Promise<number> 
       only: { type: 'string', default: '' },
       baseline: { type: 'string' },
       'against-insecure': { type: 'boolean', default: false },
+      together: { type: 'boolean', default: false },
       profile: { type: 'string' },
     },
   });
@@ -55,6 +57,7 @@ export async function runClusterBench(argv: readonly string[]): Promise<number> 
         clusters: flags.clusters.split(','),
         baseline: flags.baseline,
         isAgainstInsecure: flags['against-insecure'],
+        isTogether: flags.together,
         threads: (given.threads ?? '8,64').split(',').map(Number),
         warmUpSeconds: Number(flags['warm-up']),
         seconds: Number(flags.seconds),
