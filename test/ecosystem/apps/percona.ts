@@ -68,13 +68,12 @@ async function changeSchema(site: Site): Promise<void> {
   await assert.rejects(site.sql.query('DELETE FROM orders WHERE id = 1'), { code: 'ER_ROW_IS_REFERENCED_2' });
 }
 
-async function checksum(site: Site): Promise<void> {
-  const tables = ['--databases', site.database, '--replicate', `${site.database}.checksums`];
-  await tool(site, 'table-checksum', [...IN_CHUNKS, ...tables, '--no-check-binlog-format', dsn(site)]);
-  for (const table of ['orders', 'items']) {
-    const summary = `SELECT SUM(this_cnt), MAX(this_cnt) FROM checksums WHERE tbl = '${table}'`;
-    assert.deepEqual(await firstRow(site, summary), [ORDERS, CHUNK_ROWS]);
-  }
+/** The tool needs statement-based logging. With row events, it would find every replica equal to its source. */
+async function refuseChecksum(site: Site, port: number): Promise<void> {
+  const { database } = site;
+  const tables = ['--databases', database, '--replicate', `${database}.checksums`];
+  const args = [...IN_CHUNKS, ...tables, '--no-check-binlog-format', dsn({ port, database })];
+  await assert.rejects(tool(site, 'table-checksum', args), /binlog_format/);
 }
 
 async function syncAndArchive(site: Site): Promise<void> {
@@ -122,7 +121,8 @@ export const percona: Application = {
   debian: ['libdbd-mysql-perl'],
   prepare: [unpackCommand('percona', ['percona-toolkit'])],
   async check(site, shoalPort) {
-    for (const step of [createTables, changeSchema, checksum, syncAndArchive, inspect]) await step(site);
+    for (const step of [createTables, changeSchema, syncAndArchive, inspect]) await step(site);
+    await refuseChecksum(site, shoalPort);
     await logDeadlock(site, shoalPort);
   },
 };
