@@ -359,13 +359,14 @@ export class Replica {
     others.sort((a, b) => (progress.get(b)?.match ?? 0) - (progress.get(a)?.match ?? 0));
     const to = memberId ?? others.find((id) => this.health.worseFaultOf(id) === undefined) ?? others[0];
     if (to === undefined || to === this.memberId) return;
-    const { clock, timers } = this.#options;
-    // The transferee must have every entry, and on a slow disk the transfer would time out while it waits for them.
-    await withTimeout(timers, LAST_WRITES_LIMIT_MS, this.beforeTransfer?.() ?? Promise.resolve());
-    if (!this.#node.isLeader || this.#isClosed) return;
+    const lastWrites = this.beforeTransfer?.() ?? Promise.resolve();
     this.#lease.revokeForTransfer();
     this.#tickAfter(1);
     this.#notifyListeners();
+    const { clock, timers } = this.#options;
+    // The transferee must have every entry, and on a slow disk the transfer would time out while it waits for them.
+    await withTimeout(timers, LAST_WRITES_LIMIT_MS, lastWrites);
+    if (!this.#node.isLeader || this.#isClosed) return;
     this.#node.transferLeader(to);
     this.#startReadyLoop();
     const untilMs = clock.monotonicMs() + ELECTION_MS;
