@@ -95,7 +95,7 @@ export const CI = [
   script('check', 1.5, 'check', { alone: true, isSingleTest: true, testsManual: true }),
   script('audit', 0.5, 'audit', { isSingleTest: true }),
   files('first-steps', 1, [SLOW_IN_CI.firstSteps], { alone: true, installs: true, testsManual: true }),
-  script('upgrade', 3.5, 'test:upgrade', ALONE),
+  script('upgrade', 4.5, 'test:upgrade', ALONE),
   script('chaos-nodes', 2.5, 'test:chaos --nodes --rounds 6 --seed 1', ALONE),
   script('chaos-cluster-short', 1.5, 'test:chaos --cluster --binlogs 2 --rounds 2 --seed 5', ALONE),
   script('cdc', 2.5, 'test:ecosystem cdc mysql-gtid debezium canal --seed 1'),

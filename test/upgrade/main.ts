@@ -284,19 +284,28 @@ async function featureVersionOf({ host, statusPort }: Member): Promise<unknown> 
   return ((await response.json()) as { readonly featureVersion?: number }).featureVersion;
 }
 
+/** The earlier version has no tokens. With a member's files it reaches the secured cluster, and learns its feature version. */
+function certificateFlags(directory: string): readonly string[] {
+  const path = (name: string): string => join(directory, 'cluster-tls', name);
+  return ['--ca', path('ca.pem'), '--cert', path('member.pem'), '--key', path('member-key.pem')];
+}
+
 async function upgradeFrom(version: EarlierVersion, checkout: string): Promise<void> {
   const replaced = new Set<string>();
   const followers = version.hasAllRoles ? 1 : 0;
   const binlogs = runsChaosLoad(version) ? 2 : followers;
   let isHeld = false;
   let tlsMode: TlsMode | undefined;
-  const cluster = await startCluster({
+  const cluster: ClusterProcesses = await startCluster({
     ...(flags.nodes ? { nodes: 3 } : { stores: 3, gateways: 2, binlogs, columnars: followers }),
     // The regions that the workload splits are merged again.
     environment: runsChaosLoad(version) ? { SHOAL_PD_SPLIT_MERGE_INTERVAL_S: '10' } : {},
     checkoutOf: (name) => (replaced.has(name) ? undefined : checkout),
     tlsMode: () => tlsMode,
-    argumentsOf: (name) => (isHeld && replaced.has(name) && /^(sql|node)/.test(name) ? ['--hold-upgrade'] : []),
+    argumentsOf: (name): readonly string[] => {
+      if (replaced.has(name)) return isHeld && /^(sql|node)/.test(name) ? ['--hold-upgrade'] : [];
+      return tlsMode === undefined ? [] : certificateFlags(join(cluster.directory, name));
+    },
   });
   try {
     if (flags.nodes) await untilReplicated(cluster, cluster.nodes.length);
