@@ -104,7 +104,13 @@ export async function bundleForBrowsers(directory = program) {
     treeshake: { moduleSideEffects: (id) => id.includes('node_modules') || id.startsWith(VIRTUAL) },
     optimization: { inlineConst: { mode: 'all' } },
     logLevel: 'warn',
-    output: { file: join(directory, 'browser.mjs'), format: 'esm', codeSplitting: false, minify: true },
+    output: {
+      file: join(directory, 'browser.mjs'),
+      format: 'esm',
+      codeSplitting: false,
+      minify: true,
+      comments: { annotation: false },
+    },
   });
   writeCredits(directory, output[0].moduleIds, '-browser');
 }

@@ -92,7 +92,7 @@ function lookUp(socket: Socket, isUnixSocket: boolean): boolean {
 
 /** The socket may be a TLS socket over TCP. Only the first call for a socket asks the system. */
 export function isPeerSameUser(socket: JudgedSocket, { isUnixSocket = false } = {}): boolean {
-  socket[VERDICT] ??= lookUp(socket, isUnixSocket);
+  socket[VERDICT] ??= runtime !== 'browser' && lookUp(socket, isUnixSocket);
   return socket[VERDICT];
 }
 
