@@ -20,6 +20,8 @@ const LIMITS: readonly (readonly [RegExp, (early: number, servers: number) => nu
   // These histories have a fixed length, which only a long run reaches.
   [/^keys of (Diff|SchemaTimes|DDLJobHistory)$/, (_, servers) => 4096 * servers],
   [/^keys of shoal:ttl:job$/, (_, servers) => 1000 * servers],
+  // The last 100 ended jobs, and the record of the running ones.
+  [/^keys of shoal:backup:jobs$/, (_, servers) => 101 * servers],
   [/^keys of /, (early, servers) => early + 3 * servers],
   [/^records /, (early) => 1.25 * early],
   // The memtable, the block cache, the binlog's tail and the buffer pool take long to reach their limits.
