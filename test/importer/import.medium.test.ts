@@ -104,7 +104,7 @@ test('a damaged file is refused with its line and the cause', async () => {
   await refuses('{"a":1}\n{"a":NaN}\n', /^line 2: the record is not valid JSON/);
   await refuses('{"a":1,"a":2}', /the key "a" twice/);
   await refuses(`{"a":${'['.repeat(5000)}`, /nested more than 100 levels/);
-  await refuses(CSV, /there is no option seperator/, { seperator: ';' } as ImportOptions);
+  await refuses(CSV, /unknown option 'seperator'/, { seperator: ';' } as ImportOptions);
 });
 
 test('a JSON import preserves long numbers, empty strings and nested values', async () => {
