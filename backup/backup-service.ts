@@ -329,13 +329,13 @@ export class BackupService implements Backups {
     const copiedMs = Math.min(takenMs - (manifest.clockSkewMs ?? 0), correctedMs);
     const newestMs = Math.max(copiedMs, log === undefined ? 0 : uploadedUpToWallTime(log.to));
     await this.#advanceTimestampOracle(newestMs + 1, warn);
-    await restoreSnapshot(job);
+    const databases = await restoreSnapshot(job);
     await recordRestore(job.storage, job.target, manifest.serverUuid);
     const adopted = manifest.log?.gtids ?? '';
     if (this.#options.binlog !== undefined && adopted !== '') await adoptGtids(sql, adopted);
     if (log === undefined) return;
     job.report('replaying the binary log');
-    await withCleanup(replayLog(sql, log, { checkInterrupted, warn }), () => disableTtl(sql.catalog));
+    await withCleanup(replayLog(sql, log, { checkInterrupted, warn, databases }), () => disableTtl(sql.catalog));
   }
 
   /**

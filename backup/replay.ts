@@ -11,6 +11,7 @@ import {
   addPolicies,
   applyLog,
   type BinlogToApply,
+  type CatalogDatabase,
   changeDefinitions,
   openInternalSession,
   type ResultRow,
@@ -30,7 +31,10 @@ export async function adoptGtids({ sessions }: SqlLayer, gtids: string): Promise
   await withResource(openInternalSession(sessions), (session) => resultOf(session, statement));
 }
 
-export type ReplayOptions = Pick<BinlogToApply, 'filter' | 'dividesTransactions' | 'checkInterrupted' | 'warn'>;
+export type ReplayOptions = Pick<BinlogToApply, 'filter' | 'dividesTransactions' | 'checkInterrupted' | 'warn'> & {
+  /** The schema in which the events begin, with the source's ids. By default, it is the server's. */
+  readonly databases?: readonly CatalogDatabase[];
+};
 
 /** Throws BackupError on failure. The transactions before the failure remain applied. */
 export async function replayLog(sql: SqlLayer, log: LogToReplay, options: ReplayOptions): Promise<void> {
@@ -63,7 +67,7 @@ export async function applyBackedUpLog(
   options: ReplayOptions,
 ): Promise<number> {
   const cursor = new LogCursor(log);
-  const decoder = new SourceDecoder([...catalog.snapshot().databases.values()]);
+  const decoder = new SourceDecoder(options.databases ?? [...catalog.snapshot().databases.values()]);
   const systemTimeZone = log.systemTimeZone === context.systemTimeZone.name ? undefined : log.systemTimeZone;
   decoder.defaults = { product: 'shoal', systemTimeZone };
   try {

@@ -4,7 +4,14 @@
  */
 
 import { type Timers, yieldNow } from '../base/index.ts';
-import { restoreCluster, restoredMetadataRanges, type SqlLayer, whyClusterNotEmpty } from '../sql/index.ts';
+import {
+  BackedUpSchema,
+  type CatalogDatabase,
+  restoreCluster,
+  restoredMetadataRanges,
+  type SqlLayer,
+  whyClusterNotEmpty,
+} from '../sql/index.ts';
 import type { ClusterView, Storage } from '../tikv-lite/index.ts';
 import type { Manifest } from './layout.ts';
 import type { LogToReplay } from './log-cursor.ts';
@@ -39,7 +46,8 @@ function notEmpty(reason: string): BackupError {
   return new BackupError(`the cluster is not empty, ${reason}: restore into a new cluster with empty data directories`);
 }
 
-export async function restoreSnapshot(job: RestoreJob): Promise<void> {
+/** Returns the backup's databases with their former ids, to which its binlog refers. */
+export async function restoreSnapshot(job: RestoreJob): Promise<readonly CatalogDatabase[]> {
   const { timers, sql, target, manifest, checkInterrupted } = job;
   const pace = (): Promise<void> => {
     checkInterrupted();
@@ -54,4 +62,5 @@ export async function restoreSnapshot(job: RestoreJob): Promise<void> {
   if (!(await restoreCluster(sql.catalog, metadata, (copies) => copyTables(rows, job, copies))))
     throw notEmpty('a database was created during the restore');
   await sql.reload();
+  return [...new BackedUpSchema(metadata).databases.values()];
 }
