@@ -16,6 +16,7 @@ import {
   writeDirectly,
 } from '../../../base/index.ts';
 import type { ClientCertificate } from './auth/admission.ts';
+import { isLoopbackAddress } from './ip-address.ts';
 
 export interface TlsContext {
   readonly secureContext: SecureContext;
@@ -65,7 +66,8 @@ export class Transport {
     if (socket instanceof Socket && !isUnixSocket) {
       this.remoteAddress = socket.remoteAddress ?? '';
       socket.setNoDelay(true);
-      socket.setKeepAlive(true, 60_000);
+      // Probes cost several system calls to set up, and a peer on this machine cannot vanish unnoticed.
+      if (!isLoopbackAddress(this.remoteAddress)) socket.setKeepAlive(true, 60_000);
     }
     // Bun and Deno imitate the internals that direct reads and writes use, but not closely enough.
     if (runtime === 'node' && socket instanceof Socket && !(socket instanceof TLSSocket)) {
