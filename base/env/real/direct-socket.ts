@@ -13,6 +13,8 @@ interface NativeSocketHandle {
   /** −1 on Windows. */
   readonly fd?: number;
   useUserBuffer?(buffer: Uint8Array): void;
+  /** Unlike `remoteAddress`, it asks the kernel each time. It returns 0, or a negative error number. */
+  getpeername?(result: object): number;
 }
 
 /** One read buffer for all sockets. Its contents are copied out immediately. */
@@ -21,7 +23,7 @@ const receiveBuffer = Buffer.allocUnsafeSlow(64 << 10);
 /** Up to this length, a loop is faster than creating a view and copying it. */
 const MAX_LOOP_COPY_BYTES = 96;
 
-function handleOf(socket: Socket): NativeSocketHandle | undefined {
+export function handleOf(socket: Socket): NativeSocketHandle | undefined {
   return (socket as { readonly _handle?: NativeSocketHandle | null })._handle ?? undefined;
 }
 

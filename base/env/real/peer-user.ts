@@ -11,17 +11,12 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { type AddressInfo, connect, createServer, isIPv4, type Socket } from 'node:net';
 import { reportIfBug, tryOr } from '../../bugs.ts';
+import { handleOf } from './direct-socket.ts';
 import { type Endpoint, type KernelSockets, openKernelSockets, type TcpSocketRecord } from './kernel-sockets.ts';
 import { runtime } from './runtime.ts';
 import { findInTcpTables } from './tcp-tables.ts';
 
 type FindTcpSocket = KernelSockets['findTcpSocket'];
-
-interface NativeSocketHandle {
-  readonly fd?: number;
-  /** Unlike `remoteAddress`, it asks the kernel each time. It returns 0, or a negative error number. */
-  getpeername?(result: object): number;
-}
 
 /** ESTABLISHED, FIN_WAIT1 and FIN_WAIT2. In the last two, the peer has finished sending, but may still read. */
 const CONNECTED_STATES = [1, 4, 5];
@@ -52,10 +47,6 @@ function ownUserId(): number | undefined {
 function loadSystem(): NonNullable<typeof system> {
   system ??= { userId: ownUserId(), kernel: runtime === 'node' ? openKernelSockets() : undefined };
   return system;
-}
-
-function handleOf(socket: Socket): NativeSocketHandle | undefined {
-  return (socket as { readonly _handle?: NativeSocketHandle | null })._handle ?? undefined;
 }
 
 /** Returns undefined unless the address is a loopback address. */
