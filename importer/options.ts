@@ -76,8 +76,6 @@ const FORMATS_BY_OPTION: Readonly<Partial<Record<keyof ImportOptions, readonly s
 
 export function settingsOf(options: ImportOptions, option: Settings['option']): Settings {
   for (const [name, value] of Object.entries(options) as [keyof ImportOptions, unknown][]) {
-    if (!Object.hasOwn(OPTION_VALIDATORS, name))
-      throw new ImportError(`there is no option ${name}; the options are ${OPTION_NAMES.join(', ')}`);
     const [expected, accepts] = OPTION_VALIDATORS[name];
     if (value !== undefined && !accepts(value)) throw new ImportError(`${option(name)} must be ${expected}`);
   }
