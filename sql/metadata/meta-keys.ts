@@ -83,6 +83,10 @@ export function storedProgramKey(id: number): Key {
   return hashKey('Programs', `Program:${id}`);
 }
 
+export const resourceGroupsKey: Key = keyOf('mshoal:resource:records');
+/** It changes with every global plan binding. */
+export const bindingsVersionKey: Key = keyOf('mshoal:binding:version');
+
 /** TiDB's placement policies. */
 export const policiesRange: KeyRange = prefixRange(hashPrefix('Policies'));
 /** The last allocated policy id. */

@@ -2,11 +2,11 @@
 
 import { type KeyRange, type KvPair, keyOf, prefixRange } from '../../../base/index.ts';
 import { rangeContains, type Storage } from '../../../tikv-lite/index.ts';
-import { policiesRange, policyIdKey } from '../../metadata/meta-keys.ts';
+import { bindingsVersionKey, policiesRange, policyIdKey, resourceGroupsKey } from '../../metadata/meta-keys.ts';
 import { inTransaction } from '../../metadata/metadata-transaction.ts';
 import { rangeOfKey } from './backed-up-schema.ts';
 
-const RESOURCE_GROUPS = rangeOfKey(keyOf('mshoal:resource:records'));
+const RESOURCE_GROUPS = rangeOfKey(resourceGroupsKey);
 
 export const definitionRanges: readonly KeyRange[] = [
   policiesRange,
@@ -19,7 +19,7 @@ export const definitionRanges: readonly KeyRange[] = [
 export const definitionVersionRanges: readonly KeyRange[] = [
   policiesRange,
   RESOURCE_GROUPS,
-  rangeOfKey(keyOf('mshoal:binding:version')),
+  rangeOfKey(bindingsVersionKey),
 ];
 
 /** Applies the changes in order. An empty value deletes its key. */

@@ -3,10 +3,11 @@
  * also writes a version key. That serializes concurrent changes, and lets other gateways poll a single key.
  */
 
-import { type Key, keyOf, prefixRange, type Ts } from '../../../base/index.ts';
+import { keyOf, prefixRange, type Ts } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import type { Reader, Storage } from '../../../tikv-lite/index.ts';
 import { decodeRecord, encodeRecord } from '../../metadata/json-records.ts';
+import { bindingsVersionKey } from '../../metadata/meta-keys.ts';
 import { inTransaction } from '../../metadata/metadata-transaction.ts';
 import { scanAll } from '../../metadata/range-scans.ts';
 import { MAX_GLOBAL_BINDINGS, MAX_SESSION_BINDINGS } from './limits.ts';
@@ -15,7 +16,6 @@ import { type BindingSet, NO_BINDINGS, type PlanBinding } from './plan-binding.t
 export const FORMAT = 1;
 
 const RECORD_PREFIX = 'mshoal:binding:record:';
-const VERSION_KEY: Key = keyOf('mshoal:binding:version');
 
 /** Receives the current binding, and returns the new one, or undefined to drop it. It may be called several times. */
 export type BindingEdit = (binding: PlanBinding | undefined) => PlanBinding | undefined;
@@ -40,7 +40,7 @@ export class BindingStore {
 
   /** Reloads the global bindings if they have changed. */
   async refresh(): Promise<void> {
-    const version = Buffer.from((await this.#storage.getLatest(VERSION_KEY)) ?? []).toString();
+    const version = Buffer.from((await this.#storage.getLatest(bindingsVersionKey)) ?? []).toString();
     if (version === this.#version) return;
     const ts = await this.#storage.currentTs();
     const bindings = await readBindings(this.#storage.snapshot(ts));
@@ -60,7 +60,7 @@ export class BindingStore {
       const key = keyOf(RECORD_PREFIX + digest);
       if (binding === undefined) transaction.delete(key);
       else transaction.put(key, encodeRecord({ format: FORMAT, binding }));
-      transaction.put(VERSION_KEY, Buffer.from(String(transaction.startTs)));
+      transaction.put(bindingsVersionKey, Buffer.from(String(transaction.startTs)));
     });
     this.#storage.notices?.publish('settings');
     await this.refresh();

@@ -1,9 +1,10 @@
 /** Stores resource groups and the watch list of runaway queries for all gateways, as JSON under `mshoal:resource:`. */
 
-import { type Key, keyOf, prefixRange } from '../../../base/index.ts';
+import { keyOf, prefixRange } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import type { Storage } from '../../../tikv-lite/index.ts';
 import { decodeRecord, encodeRecord, readRecord } from '../../metadata/json-records.ts';
+import { resourceGroupsKey } from '../../metadata/meta-keys.ts';
 import { inTransaction } from '../../metadata/metadata-transaction.ts';
 import { scanAll } from '../../metadata/range-scans.ts';
 import { MAX_RESOURCE_GROUPS, MAX_RUNAWAY_WATCHES } from './limits.ts';
@@ -38,7 +39,6 @@ interface GroupsAndWatches {
   readonly watches: readonly RunawayWatch[];
 }
 
-const RECORDS_KEY: Key = keyOf('mshoal:resource:records');
 /** The key prefix for each gateway's demand for request units. See `quota-shares.ts`. */
 const DEMAND_PREFIX = 'mshoal:resource:demand:';
 
@@ -62,7 +62,7 @@ export class ResourceGroupStore {
 
   /** Reloads the records. Returns false if nothing has changed. */
   async refresh(): Promise<boolean> {
-    const record = await this.#storage.getLatest(RECORDS_KEY);
+    const record = await this.#storage.getLatest(resourceGroupsKey);
     const text = record === undefined ? '' : Buffer.from(record).toString('utf8');
     if (text === this.#serializedRecords) return false;
     this.#loadRecords(text);
@@ -139,8 +139,10 @@ export class ResourceGroupStore {
 
   async #edit(change: (records: GroupsAndWatches) => GroupsAndWatches): Promise<void> {
     const text = await inTransaction(this.#storage, async (transaction) => {
-      const value = encodeRecord(change((await readRecord<GroupsAndWatches>(transaction, RECORDS_KEY)) ?? NO_RECORDS));
-      transaction.put(RECORDS_KEY, value);
+      const value = encodeRecord(
+        change((await readRecord<GroupsAndWatches>(transaction, resourceGroupsKey)) ?? NO_RECORDS),
+      );
+      transaction.put(resourceGroupsKey, value);
       return value.toString();
     });
     this.#storage.notices?.publish('settings');
