@@ -6,23 +6,21 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, afterEach, before, test } from 'node:test';
 import { type Connection, createConnection } from 'mysql2/promise';
-import type { Browser, Locator, Page } from 'playwright-core';
-import { launchChromium } from '../../support/chromium.ts';
-import { PlaygroundProcess } from '../../support/playground-process.ts';
+import type { Browser, Page } from 'playwright-core';
+import { launchChromium } from '../../../support/chromium.ts';
+import { PlaygroundProcess } from '../../../support/playground-process.ts';
+import { DashboardPage, MARKUP } from './dashboard-page.ts';
 
 const VIEWS = ['Overview', 'Topology', 'Statements', 'Activity', 'Heat map', 'Jobs', 'Console'];
-const MARKUP = '<img src=x onerror=alert(1)>';
-const TIMEOUT_MS = 90_000;
 
 let directory: string;
 let playground: PlaygroundProcess;
 let browser: Browser;
 /** The dashboard of the second gateway. The load runs on the first. */
+let dashboard: DashboardPage;
 let page: Page;
 let client: Connection;
 const connections: Connection[] = [];
-/** Script errors, violations of the Content Security Policy, and requests to other servers. */
-const faults: string[] = [];
 
 async function connect(gateway: string): Promise<Connection> {
   const { host, port } = playground.part(gateway);
@@ -41,19 +39,11 @@ before(async () => {
     SET GLOBAL slow_query_log = ON, SESSION long_query_time = 0.1`);
   for (let i = 0; i < 300; i++) await client.execute('SELECT name FROM item WHERE id >= ? ORDER BY name', [i % 2]);
   browser = await launchChromium();
-  page = await browser.newPage({ viewport: { width: 1280, height: 900 }, colorScheme: 'light' });
-  page.setDefaultTimeout(TIMEOUT_MS);
-  const url = `http://127.0.0.1:${playground.part('sql-2').statusPort}/`;
-  page.on('pageerror', (error) => faults.push(error.message));
-  page.on('console', (message) => /Content.Security.Policy/i.test(message.text()) && faults.push(message.text()));
-  page.on('request', (request) => request.url().startsWith(url) || faults.push(request.url()));
-  await page.goto(url);
+  dashboard = await DashboardPage.open(browser, `http://127.0.0.1:${playground.part('sql-2').statusPort}/`);
+  page = dashboard.page;
 });
 
-afterEach(async () => {
-  assert.deepEqual(faults, []);
-  assert.equal(await page.locator('main img').count(), 0, 'no text of a user became markup');
-});
+afterEach(() => dashboard.assertNoFaults());
 
 after(async () => {
   await browser.close();
@@ -61,15 +51,6 @@ after(async () => {
   await playground.end('SIGINT');
   await rm(directory, { recursive: true, force: true });
 });
-
-async function open(view: string): Promise<void> {
-  await page.getByRole('navigation').getByRole('link', { name: view }).press('Enter');
-  await page.getByRole('heading', { level: 1, name: view }).waitFor();
-}
-
-const card = (name: string): Locator => page.getByRole('region', { name, exact: true });
-const button = (name: string | RegExp, parent: Page | Locator = page): Locator =>
-  parent.getByRole('button', { name, exact: true });
 
 test('every URL of a local playground cluster responds', async () => {
   for (const { host, statusPort } of playground.parts) {
@@ -81,33 +62,37 @@ test('every URL of a local playground cluster responds', async () => {
 
 test('the graphs cover all processes, and the topology has their roles and labels', async () => {
   await page.locator('#health').getByText('healthy').waitFor();
-  await card('CPU').locator('.u-legend tr').nth(playground.parts.length).waitFor();
-  await card('Queries')
+  await dashboard.card('CPU').locator('.u-legend tr').nth(playground.parts.length).waitFor();
+  await dashboard
+    .card('Queries')
     .getByText(`gateway :${playground.part('sql-1').port}`)
     .waitFor();
-  await card('Binlog and replica lag').getByText('binlog', { exact: true }).waitFor();
-  await card('Largest tables').getByText(`shop.${MARKUP}`).waitFor();
-  await open('Topology');
+  await dashboard.card('Binlog and replica lag').getByText('binlog', { exact: true }).waitFor();
+  await dashboard.card('Largest tables').getByText(`shop.${MARKUP}`).waitFor();
+  await dashboard.show('Topology');
   assert.equal(await page.locator('.member.good').count(), playground.parts.length);
-  await card('Stores').getByText('zone=c').waitFor();
-  await card('Placement drivers').getByText('leader').waitFor();
+  await dashboard.card('Stores').getByText('zone=c').waitFor();
+  await dashboard.card('Placement drivers').getByText('leader').waitFor();
 });
 
 test('the dashboard shows the idle session that blocks a lock request, and a logged-in user can kill it', async () => {
   const [holder, waiter] = [await connect('sql-1'), await connect('sql-1')];
   await holder.query("BEGIN; UPDATE shop.item SET name = 'held' WHERE id = 1; SELECT 1");
   const waited = waiter.query("SET innodb_lock_wait_timeout = 300; UPDATE shop.item SET name = 'waited' WHERE id = 1");
-  await open('Activity');
-  await card('Lock waits').getByText("UPDATE shop.item SET name = 'held' WHERE id = 1;", { exact: true }).waitFor();
-  await card('Lock waits').getByText('for shop.item').waitFor();
+  await dashboard.show('Activity');
+  await dashboard
+    .card('Lock waits')
+    .getByText("UPDATE shop.item SET name = 'held' WHERE id = 1;", { exact: true })
+    .waitFor();
+  await dashboard.card('Lock waits').getByText('for shop.item').waitFor();
 
-  await button(`Kill connection ${holder.threadId}`, card('Lock waits')).focus();
+  await dashboard.button(`Kill connection ${holder.threadId}`, dashboard.card('Lock waits')).focus();
   for (let refresh = 0; refresh < 2; refresh++) await page.waitForResponse(/api\/activity/);
   assert.equal(await page.locator(':focus').textContent(), 'Kill connection', 'a refresh keeps the focus');
   await page.keyboard.press('Enter');
-  await button('Kill').press('Enter');
+  await dashboard.button('Kill').press('Enter');
   await page.getByRole('dialog').getByLabel('Password').press('Enter');
-  await button('Kill').press('Enter');
+  await dashboard.button('Kill').press('Enter');
   await waited;
   await page.getByText('No statement is waiting for a row lock').waitFor();
 });
@@ -115,44 +100,44 @@ test('the dashboard shows the idle session that blocks a lock request, and a log
 test('digests, slow queries and errors of another gateway are listed, with plans', async () => {
   await client.query('SELECT SLEEP(0.2) FROM item WHERE id = 1');
   await assert.rejects(client.query(`INSERT INTO item VALUES (1, '${MARKUP}')`));
-  await open('Statements');
-  await button(/ORDER BY `?name/i).press('Enter');
+  await dashboard.show('Statements');
+  await dashboard.button(/ORDER BY `?name/i).press('Enter');
   await page.locator('.plan li li').getByText('on item').waitFor();
   await page.keyboard.press('Escape');
-  await button('Slow queries').press('Enter');
-  await button(/SLEEP\(0.2\)/).press('Enter');
+  await dashboard.button('Slow queries').press('Enter');
+  await dashboard.button(/SLEEP\(0.2\)/).press('Enter');
   await page.locator('.plan li').first().waitFor();
   await page.keyboard.press('Escape');
-  await button('Errors').press('Enter');
-  await card('Errors').getByText(MARKUP).waitFor();
+  await dashboard.button('Errors').press('Enter');
+  await dashboard.card('Errors').getByText(MARKUP).waitFor();
 });
 
 test('the heat map and the jobs view show the table name', async () => {
-  await open('Heat map');
+  await dashboard.show('Heat map');
   await page.getByRole('img', { name: 'The reads of shop.item over time' }).hover();
   await page.getByText(/^shop\.item, keys .* per second$/).waitFor();
-  await button('Writes').press('Enter');
+  await dashboard.button('Writes').press('Enter');
   await page.getByRole('img', { name: 'The writes of shop.item over time' }).waitFor();
   await client.query(`ALTER TABLE item ADD INDEX (name); BACKUP DATABASE * TO 'local://${directory}/backup'`);
   await client.query('ALTER TABLE item SET TIFLASH REPLICA 1');
-  await open('Jobs');
-  await card('Schema changes').getByText('add index').waitFor();
-  await card('Backups and restores').getByText('100%').waitFor();
-  await card('Columnar replicas').getByText('shop.item').first().waitFor();
+  await dashboard.show('Jobs');
+  await dashboard.card('Schema changes').getByText('add index').waitFor();
+  await dashboard.card('Backups and restores').getByText('100%').waitFor();
+  await dashboard.card('Columnar replicas').getByText('shop.item').first().waitFor();
 });
 
 test('the console runs statements and browses the schema', async () => {
-  await open('Console');
+  await dashboard.show('Console');
   await page.getByLabel('Statements').fill('BEGIN; SELECT name FROM shop.item; SELECT nothing');
   await page.keyboard.press('Control+Enter');
-  await card('Results').getByRole('cell', { name: MARKUP }).waitFor();
-  await card('Results').getByText('ERROR 1054').waitFor();
+  await dashboard.card('Results').getByRole('cell', { name: MARKUP }).waitFor();
+  await dashboard.card('Results').getByText('ERROR 1054').waitFor();
   await page.getByText('open transaction').waitFor();
-  await card('Schema').locator('summary', { hasText: 'shop' }).press('Enter');
-  await card('Schema').locator('summary', { hasText: 'item' }).press('Enter');
-  await card('Schema').getByText('varchar(40)').waitFor();
-  await button('SELECT * FROM `shop`.`item` LIMIT 100').press('Enter');
-  await card('Results').getByRole('columnheader', { name: 'id' }).waitFor();
+  await dashboard.card('Schema').locator('summary', { hasText: 'shop' }).press('Enter');
+  await dashboard.card('Schema').locator('summary', { hasText: 'item' }).press('Enter');
+  await dashboard.card('Schema').getByText('varchar(40)').waitFor();
+  await dashboard.button('SELECT * FROM `shop`.`item` LIMIT 100').press('Enter');
+  await dashboard.card('Results').getByRole('columnheader', { name: 'id' }).waitFor();
 });
 
 test('every dashboard view fits a screen that is 400 pixels wide, also in the dark theme', async () => {
@@ -160,11 +145,11 @@ test('every dashboard view fits a screen that is 400 pixels wide, also in the da
   await page.emulateMedia({ colorScheme: 'dark' });
   await page.locator('html[data-theme=dark]').waitFor();
   for (const view of VIEWS) {
-    await open(view);
+    await dashboard.show(view);
     await page.locator('.loading').first().waitFor({ state: 'detached' });
     assert.equal(await page.evaluate('document.documentElement.scrollWidth'), 400, view);
   }
-  await button('Light theme').press('Enter');
+  await dashboard.button('Light theme').press('Enter');
   await page.locator('html[data-theme=light]').waitFor();
 });
 
