@@ -142,7 +142,8 @@ export interface ColumnInfo {
   readonly autoRandom?: { readonly shardBits: number; readonly rangeBits: number } | undefined;
   /** ON UPDATE CURRENT_TIMESTAMP. */
   readonly onUpdateNow: boolean;
-  readonly generated?: { readonly text: string; readonly stored: boolean } | undefined;
+  /** `revision` is that of the functions that have computed all values. See `sql/schema/table/function-revision.ts`. */
+  readonly generated?: { readonly text: string; readonly stored: boolean; readonly revision?: number } | undefined;
   readonly comment: string;
   readonly invisible: boolean;
   /** Whether this is the hidden column of a functional index. It is invisible, and statements cannot name it. */
@@ -190,6 +191,11 @@ export interface IndexInfo {
   readonly spatialFormat?: number | undefined;
   /** Equal strings may have different keys in this index. See `engine/encoding/legacy-keys.ts`. */
   readonly hasLegacyKeys?: true | undefined;
+  /**
+   * The reading transaction sees two rows with one value of this unique index: one of its snapshot, and one that it has
+   * written. The flag is never stored.
+   */
+  readonly hasDuplicates?: true | undefined;
   /** The parser of a FULLTEXT index. */
   readonly parser?: 'ngram' | undefined;
   /** Whether the definition says USING BTREE, which SHOW CREATE TABLE reproduces. */

@@ -556,9 +556,9 @@ export class SqlPlanner implements StatementPlanner {
     return runToCompletion(this.#planWithSchema(statement, source, request, schema));
   }
 
-  schemaBehind({ pinned, hasRead, owner }: OlderSnapshotTransaction): CatalogSnapshot {
+  schemaBehind({ pinned, hasRead, duplicates, owner }: OlderSnapshotTransaction): CatalogSnapshot {
     const hasWritten = (tableId: number): boolean => this.catalog.locks.metadataLocks.holdsSharedLock(owner, tableId);
-    return new TransactionSchema(this.catalog.snapshot(), { pinned, hasRead, hasWritten });
+    return new TransactionSchema(this.catalog.snapshot(), { pinned, hasRead, hasWritten, duplicates });
   }
 
   /** Throws 1146. */

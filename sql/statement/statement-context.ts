@@ -9,6 +9,7 @@ import type {
   Collation,
   Datum,
   EvaluationContext,
+  IndexInfo,
   Operator,
   SpillableRowBuffer,
   SqlWarning,
@@ -31,6 +32,8 @@ export interface IndexedTable {
   readonly table: TableInfo;
   /** Returns the index entries of the row that is stored as `value` under `key`. */
   entriesOfRecord(key: Key, value: Uint8Array): ReadonlyMap<Key, Uint8Array>;
+  /** Returns the record key of the row that has an entry of `index`. */
+  recordKeyOfEntry(index: IndexInfo, key: Key, value: Uint8Array): Key;
 }
 
 /** The estimated row counts of tables. */
@@ -76,8 +79,8 @@ export interface StatementTransaction {
   readonly sendsWriteIntents?: boolean;
   /** The statement waits for a table before it reads, so it must not read at the timestamp with which it began. */
   noteWait?(): void;
-  /** The statement has written or deleted a row of a table with indexes. */
-  noteWrite?(table: IndexedTable, recordKey: Key): void;
+  /** The statement has written or deleted a row of a table with indexes, or has deleted an index entry of that row. */
+  noteWrite?(table: IndexedTable, key: Key): void;
   /** Returns the latest committed value of a key. Use it only if `readsNewest` is true. */
   getLatest(key: Key): ValueOrPromise<Uint8Array | undefined>;
   /** True outside BEGIN … COMMIT with autocommit on: the statement is its own transaction (1PC, point get at latest). */

@@ -224,7 +224,7 @@ const indexEntryOrder = cachedByKey(
     const parts = keyParts(table, index);
     const isWhole = parts.length > 0 && parts.every(({ prefix, type }) => !prefix && !type.nullable);
     const mayHaveDuplicates = parts.some(({ isLegacy }) => isLegacy) && (index === undefined || index.unique);
-    if (mayHaveDuplicates) return { parts, isUnique: false };
+    if (mayHaveDuplicates || index?.hasDuplicates === true) return { parts, isUnique: false };
     if (isWhole && (index === undefined || index.unique)) return { parts, isUnique: true };
     // In a global index, the partition id precedes a hidden row id.
     if (isGlobalIndex(index) && !hasClusteredPrimaryKey(table)) return { parts, isUnique: false };
@@ -239,11 +239,16 @@ const indexEntryOrder = cachedByKey(
 /** Returns whether each range is one whole key of a unique index, and so holds at most one row. NULL is not unique. */
 export function isUniqueKeyLookup({ table, index, ranges }: KeyAccess & { readonly table: TableInfo }): boolean {
   const { points, condition } = ranges;
-  if (index?.unique === false || (points.length === 0 && condition === undefined)) return false;
+  if ((index !== undefined && !hasOneRowPerValue(index)) || (points.length === 0 && condition === undefined))
+    return false;
   const listed = condition === undefined ? 0 : pointKeyPartMask(condition, false);
   const isListed = (position: number): boolean =>
     points[position]?.nullSafe === false || (listed & (1 << position)) !== 0;
   return rangeKeyParts(table, index).every((part, position) => hasExactKeys(part) && isListed(position));
+}
+
+function hasOneRowPerValue({ unique, hasDuplicates }: IndexInfo): boolean {
+  return unique && hasDuplicates !== true;
 }
 
 function hasClusteredPrimaryKey(table: TableInfo): boolean {
@@ -355,7 +360,7 @@ export function rangeAccessPath(
   const parts = rangeKeyParts(source.table, index);
   const { ranges, answered, seeks } = matchKeyRanges(parts, conjuncts);
   const { points } = ranges;
-  const isUnique = index === undefined ? hasClusteredPrimaryKey(source.table) : index.unique;
+  const isUnique = index === undefined ? hasClusteredPrimaryKey(source.table) : hasOneRowPerValue(index);
   const full = isUnique && parts.length > 0 && points.length === parts.length;
   const isPoint =
     full && points.every(({ values, nullSafe }, i) => values.length === 1 && !nullSafe && hasExactKeys(parts[i]!));

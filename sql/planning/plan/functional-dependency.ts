@@ -184,7 +184,7 @@ function keyDependencies(
 
 /** Returns the indexes that the optimizer may rely on. One with legacy keys may have duplicates. */
 function provenKeys({ indexes }: TableInfo): readonly IndexInfo[] {
-  return indexes.filter(({ hasLegacyKeys }) => hasLegacyKeys !== true);
+  return indexes.filter(({ hasLegacyKeys, hasDuplicates }) => hasLegacyKeys !== true && hasDuplicates !== true);
 }
 
 /** Returns the column offsets of the unique keys whose columns are NOT NULL or have their NULLs filtered out. */

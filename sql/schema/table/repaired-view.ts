@@ -8,15 +8,38 @@
  * So before an index of a written table is read, this reader compares the newly written rows with the snapshot and
  * computes the entries to add or hide. These corrections override the snapshot, are overridden by the write buffer, and
  * are never committed.
+ *
+ * The key of a unique entry has no handle. If another transaction has freed a unique value since the snapshot, and this
+ * one writes it, the write hides the entry of a row that the snapshot still has. Scans return such a hidden entry under
+ * the next possible key. The index is listed in `duplicates`, so that plans scan it and do not rely on its uniqueness.
  */
 
-import { chain, type Key, type KeyRange, type KvPair, type TableId, type ValueOrPromise } from '../../../base/index.ts';
-import { isGlobalIndex, isIndexKey, recordRange, tableIdOfKey } from '../../../engine/index.ts';
+import {
+  chain,
+  type IndexId,
+  type Key,
+  type KeyRange,
+  type KvPair,
+  nextKey,
+  type TableId,
+  type ValueOrPromise,
+} from '../../../base/index.ts';
+import {
+  type IndexInfo,
+  indexIdOfKey,
+  indexRange,
+  isClusteredKey,
+  isGlobalIndex,
+  isIndexKey,
+  recordRange,
+  tableIdOfKey,
+} from '../../../engine/index.ts';
 import {
   type Checkpoint,
   type DagSelect,
   type DagStream,
   endOf,
+  type KeyTree,
   newKeyTree,
   overlayScanner,
   type Reader,
@@ -26,8 +49,8 @@ import {
 } from '../../../tikv-lite/index.ts';
 import type { IndexedTable } from '../../statement/statement-context.ts';
 
-/** With more written rows than this, their keys are taken from the transaction's buffer instead of being listed twice. */
-const MAX_TRACKED_WRITTEN_ROWS = 4096;
+/** With more written keys than this, they are taken from the transaction's buffer instead of being listed twice. */
+const MAX_TRACKED_WRITTEN_KEYS = 4096;
 const ROWS_PER_READ = 512;
 
 /** A table or one partition. The partitions of a table with a global index share one. */
@@ -35,7 +58,8 @@ interface TrackedTable {
   readonly table: IndexedTable;
   /** The key ranges that have written rows. */
   readonly ids: TableId[];
-  /** The record keys that have not been compared yet. */
+  readonly uniqueIndexes: ReadonlyMap<IndexId, IndexInfo>;
+  /** The keys of written records and of deleted unique entries that have not been compared yet. */
   unchecked: Set<Key> | 'all';
   /** The comparison that is under way. */
   checking: Promise<void> | undefined;
@@ -44,6 +68,12 @@ interface TrackedTable {
 /** null hides the snapshot's entry. */
 interface IndexEntryRepair {
   readonly value: Uint8Array | null;
+}
+
+/** A unique entry of the snapshot whose key the transaction has written for another row. */
+interface HiddenEntry {
+  readonly value: Uint8Array;
+  readonly recordKey: Key;
 }
 
 export interface IndexRepairOptions {
@@ -58,9 +88,13 @@ export interface IndexRepairOptions {
 }
 
 export class IndexRepairReader implements Reader {
+  /** The unique indexes in which a write has hidden an entry of the snapshot, by table id. */
+  readonly duplicates = new Map<number, Set<IndexId>>();
   readonly #options: IndexRepairOptions;
   readonly #tables = new Map<TableId, TrackedTable>();
   #repairs = newKeyTree<IndexEntryRepair>();
+  #hiddenEntries = newKeyTree<HiddenEntry>();
+  #duplicateIndexCount = 0;
   /** Where the transaction's writes stood at the last comparison. */
   #checkedSavepoint: Checkpoint | undefined;
 
@@ -68,17 +102,30 @@ export class IndexRepairReader implements Reader {
     this.#options = parts;
   }
 
-  noteWrite(table: IndexedTable, recordKey: Key): void {
-    const id = tableIdOfKey(recordKey) as TableId;
+  /** `key` is that of a written record, or of a deleted index entry of a record that was noted before. */
+  noteWrite(table: IndexedTable, key: Key): void {
+    const id = tableIdOfKey(key) as TableId;
     let written = this.#tables.get(id);
     if (written === undefined) {
       const owner = table.table.indexes.some(isGlobalIndex) ? table.table.id : id;
-      written = this.#tables.get(owner) ?? { table, ids: [], unchecked: new Set(), checking: undefined };
+      written = this.#tables.get(owner) ?? newTrackedTable(table);
       written.ids.push(id);
       this.#tables.set(id, written).set(owner, written);
     }
-    if (written.unchecked !== 'all' && written.unchecked.add(recordKey).size > MAX_TRACKED_WRITTEN_ROWS)
-      written.unchecked = 'all';
+    if (written.unchecked === 'all' || (isIndexKey(key) && !written.uniqueIndexes.has(indexIdOfKey(key)))) return;
+    if (written.unchecked.add(key).size > MAX_TRACKED_WRITTEN_KEYS) written.unchecked = 'all';
+  }
+
+  /** Brings `duplicates` up to date for the tables, and returns whether it has grown. */
+  findDuplicates(tableIds: ReadonlySet<number>): ValueOrPromise<boolean> {
+    const known = this.#duplicateIndexCount;
+    for (const written of this.#tables.values()) {
+      if (written.uniqueIndexes.size === 0 || !tableIds.has(written.table.table.id)) continue;
+      const checked = this.#ensureRepairs(written);
+      if (checked !== undefined)
+        return checked.then(() => this.findDuplicates(tableIds)).then(() => this.#duplicateIndexCount > known);
+    }
+    return false;
   }
 
   /** The transaction went back to `checkpoint`. Repairs for writes that were undone must go. */
@@ -86,6 +133,7 @@ export class IndexRepairReader implements Reader {
     if (this.#checkedSavepoint === undefined || checkpoint >= this.#checkedSavepoint) return;
     this.#checkedSavepoint = undefined;
     this.#repairs = newKeyTree();
+    this.#hiddenEntries = newKeyTree();
     for (const written of this.#tables.values()) written.unchecked = 'all';
   }
 
@@ -119,7 +167,13 @@ export class IndexRepairReader implements Reader {
     let repaired: Scanner | undefined;
     const open = (): Scanner => {
       const reverse = options.reverse === true;
-      repaired = overlayScanner(scanner, this.#repairsIn(range, reverse), reverse);
+      const { transaction } = this.#options;
+      const repairs = entriesIn(this.#repairs, range, reverse, (key) => transaction().buffered(key) === undefined);
+      // Once the transaction has written the row, the snapshot's version of it is no longer visible.
+      const isVisible = (_key: Key, { recordKey }: HiddenEntry): boolean =>
+        transaction().buffered(recordKey) === undefined;
+      const hidden = entriesIn(this.#hiddenEntries, range, reverse, isVisible);
+      repaired = overlayScanner(overlayScanner(scanner, repairs, reverse), hidden, reverse);
       return repaired;
     };
     return {
@@ -145,26 +199,20 @@ export class IndexRepairReader implements Reader {
     return repair !== undefined && this.#options.transaction().buffered(key) === undefined ? repair : undefined;
   }
 
-  *#repairsIn(range: KeyRange, reverse: boolean): Generator<readonly [Key, IndexEntryRepair]> {
-    const repairs = this.#repairs.clone();
-    const end = endOf(range);
-    for (const pair of reverse ? repairs.entriesReversed(end, undefined, true) : repairs.entries(range.start)) {
-      if (pair[0] < range.start || pair[0] >= end) return;
-      if (this.#options.transaction().buffered(pair[0]) === undefined) yield pair;
-    }
-  }
-
   /** Brings the repairs up to date for the table that has the index entry `key`. */
   #ensureRepairsFor(key: Key): Promise<void> | undefined {
     const written = this.#writtenTableOfKey(key);
-    if (written === undefined) return undefined;
+    return written && this.#ensureRepairs(written);
+  }
+
+  #ensureRepairs(written: TrackedTable): Promise<void> | undefined {
     const { unchecked, checking } = written;
-    if (checking !== undefined) return checking.then(() => this.#ensureRepairsFor(key));
+    if (checking !== undefined) return checking.then(() => this.#ensureRepairs(written));
     if (unchecked !== 'all' && unchecked.size === 0) return undefined;
     written.unchecked = new Set();
     this.#checkedSavepoint = this.#options.transaction().checkpoint();
-    const keys = unchecked === 'all' ? this.#writtenRecords(written) : unchecked;
-    written.checking = this.#compareAllRowVersions(written.table, keys)
+    const keys = unchecked === 'all' ? this.#writtenKeys(written) : unchecked;
+    written.checking = this.#compareAllWithSnapshot(written, keys)
       .catch((error: unknown) => {
         written.unchecked = 'all';
         throw error;
@@ -175,41 +223,93 @@ export class IndexRepairReader implements Reader {
     return written.checking;
   }
 
-  *#writtenRecords({ ids }: TrackedTable): Generator<Key> {
-    for (const id of ids) for (const [key] of this.#options.transaction().writes?.(recordRange(id)) ?? []) yield key;
+  /** Yields what `noteWrite` lists. */
+  *#writtenKeys({ table, ids, uniqueIndexes }: TrackedTable): Generator<Key> {
+    const transaction = this.#options.transaction();
+    for (const id of ids) for (const [key] of transaction.writes?.(recordRange(id)) ?? []) yield key;
+    for (const index of uniqueIndexes.values()) {
+      for (const id of isGlobalIndex(index) ? [table.table.id] : ids)
+        for (const [key] of transaction.writes?.(indexRange(id, index.id)) ?? [])
+          if (transaction.buffered(key) === null) yield key;
+    }
   }
 
-  async #compareAllRowVersions(table: IndexedTable, keys: Iterable<Key>): Promise<void> {
+  async #compareAllWithSnapshot(written: TrackedTable, keys: Iterable<Key>): Promise<void> {
     let batch: Key[] = [];
     for (const key of keys) {
       if (batch.push(key) < ROWS_PER_READ) continue;
-      await this.#compareRowVersions(table, batch);
+      await this.#compareWithSnapshot(written, batch);
       await this.#options.yieldPoint();
       batch = [];
     }
-    await this.#compareRowVersions(table, batch);
+    await this.#compareWithSnapshot(written, batch);
   }
 
-  async #compareRowVersions(table: IndexedTable, keys: readonly Key[]): Promise<void> {
+  async #compareWithSnapshot(written: TrackedTable, keys: readonly Key[]): Promise<void> {
     const transaction = this.#options.transaction();
-    const oldRows = await this.#options.snapshot.batchGet(keys);
+    const { table, uniqueIndexes } = written;
+    const old = await this.#options.snapshot.batchGet(keys);
+    const newUniqueKeys: Key[] = [];
     for (const key of keys) {
-      const [oldRow, newRow] = [oldRows.get(key), transaction.buffered(key)];
-      if (newRow === undefined) continue;
-      const oldEntries = oldRow && table.entriesOfRecord(key, oldRow);
-      const newEntries = newRow && table.entriesOfRecord(key, newRow);
+      const [oldValue, newValue] = [old.get(key), transaction.buffered(key)];
+      if (newValue === undefined) continue;
+      if (isIndexKey(key)) {
+        if (oldValue !== undefined) this.#keepHiddenEntry(written, key, oldValue);
+        continue;
+      }
+      const oldEntries = oldValue && table.entriesOfRecord(key, oldValue);
+      const newEntries = newValue && table.entriesOfRecord(key, newValue);
       for (const entry of oldEntries?.keys() ?? []) {
         // Another row that was written may have taken the key of a unique index.
         if (newEntries?.has(entry) !== true && !this.#repairs.has(entry)) this.#repairIndexEntry(entry, null);
       }
       for (const [entry, value] of newEntries ?? []) {
-        const oldValue = oldEntries?.get(entry);
-        if (oldValue === undefined || Buffer.compare(oldValue, value) !== 0) this.#repairIndexEntry(entry, value);
+        const before = oldEntries?.get(entry);
+        if (before === undefined || Buffer.compare(before, value) !== 0) this.#repairIndexEntry(entry, value);
+        if (before === undefined && uniqueIndexes.has(indexIdOfKey(entry))) newUniqueKeys.push(entry);
       }
     }
+    if (newUniqueKeys.length === 0) return;
+    for (const [key, value] of await this.#options.snapshot.batchGet(newUniqueKeys))
+      this.#keepHiddenEntry(written, key, value);
   }
 
   #repairIndexEntry(entry: Key, value: Uint8Array | null): void {
     if (this.#options.transaction().buffered(entry) === undefined) this.#repairs.set(entry, { value });
+  }
+
+  /** Keeps the snapshot's entry under a unique key that the transaction has written, unless it has written that row too. */
+  #keepHiddenEntry({ table, uniqueIndexes }: TrackedTable, key: Key, value: Uint8Array): void {
+    const index = uniqueIndexes.get(indexIdOfKey(key)) as IndexInfo;
+    const recordKey = table.recordKeyOfEntry(index, key, value);
+    if (this.#options.transaction().buffered(recordKey) !== undefined) return;
+    this.#hiddenEntries.set(nextKey(key), { value: Buffer.from(value), recordKey });
+    const indexes = this.duplicates.get(table.table.id) ?? new Set();
+    if (!indexes.has(index.id)) this.#duplicateIndexCount++;
+    this.duplicates.set(table.table.id, indexes.add(index.id));
+  }
+}
+
+function newTrackedTable(table: IndexedTable): TrackedTable {
+  const unique = table.table.indexes.filter(
+    (index) => index.unique && index.state === 'public' && !isClusteredKey(index),
+  );
+  const uniqueIndexes = new Map(unique.map((index) => [index.id, index]));
+  return { table, ids: [], uniqueIndexes, unchecked: new Set(), checking: undefined };
+}
+
+/** Yields the entries of `tree` that are in the range now, and that pass the test when they are reached. */
+function* entriesIn<T>(
+  tree: KeyTree<T>,
+  range: KeyRange,
+  reverse: boolean,
+  test: (key: Key, entry: T) => boolean,
+): Generator<readonly [Key, T]> {
+  if (tree.size === 0) return;
+  const copy = tree.clone();
+  const end = endOf(range);
+  for (const pair of reverse ? copy.entriesReversed(end, undefined, true) : copy.entries(range.start)) {
+    if (pair[0] < range.start || pair[0] >= end) return;
+    if (test(pair[0], pair[1])) yield pair;
   }
 }

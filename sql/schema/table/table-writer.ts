@@ -237,6 +237,16 @@ export class TableWriter {
     return entries;
   }
 
+  recordKeyOfEntry(index: IndexInfo, key: Key, value: Uint8Array): Key {
+    return this.codec.recordKey(this.codec.indexCodec(index).decodeHandle(key, value));
+  }
+
+  /** Deletes an index entry of a row that was just changed. */
+  #deleteEntry(session: WriteSession, key: Key): void {
+    session.transaction.delete(key);
+    if (this.#hasNonTemporaryIndexes && this.codec.hasUniqueIndex) session.statement.transaction.noteWrite?.(this, key);
+  }
+
   /** Whether `putWithDeferredCheck` may write rows of the transaction. */
   mayDeferUniqueCheck(session: WriteSession): boolean {
     if (this.#isTemporary || hasLeftovers(this.table) || this.#seeksEqualKeys(session)) return false;
@@ -303,13 +313,14 @@ export class TableWriter {
     yieldPoint: YieldPoint,
   ): ValueOrPromise<void> {
     transaction.delete(this.codec.recordKey(row.handle));
-    this.#deleteEntries(transaction, row, zone);
+    for (const key of this.#entryKeys(row, zone)) transaction.delete(key);
     return runInSlices(this.#writeFulltextEntries(transaction, row, undefined, zone), yieldPoint);
   }
 
-  #deleteEntries(transaction: Transaction, row: StoredRow, zone: TimeZone): void {
-    for (const index of this.codec.indexes) transaction.delete(index.encodeKey(row.values, row.handle, zone));
-    for (const { key } of this.#arrayEntries(row, zone)) transaction.delete(key);
+  #entryKeys(row: StoredRow, zone: TimeZone): readonly Key[] {
+    const keys = this.codec.indexes.map((index) => index.encodeKey(row.values, row.handle, zone));
+    for (const { key } of this.#arrayEntries(row, zone)) keys.push(key);
+    return keys;
   }
 
   /**
@@ -409,7 +420,7 @@ export class TableWriter {
     this.note(transaction, after.handle);
     if (before.handle !== after.handle) this.note(transaction, before.handle);
     for (const { before: old, after: next } of entries) {
-      if (old !== undefined && old !== next?.key) transaction.delete(old);
+      if (old !== undefined && old !== next?.key) this.#deleteEntry(session, old);
       if (next !== undefined) transaction.put(next.key, next.value);
     }
     return this.#changeFulltextEntries(session, before, after);
@@ -443,7 +454,7 @@ export class TableWriter {
     const order = this.#beginRowChange(session, 'delete');
     this.#changeRecord(session, row.handle, undefined, order);
     this.note(transaction, row.handle);
-    this.#deleteEntries(transaction, row, zone);
+    for (const key of this.#entryKeys(row, zone)) this.#deleteEntry(session, key);
     for (const index of this.codec.fading) transaction.delete(index.encodeKey(row.values, row.handle, zone));
   }
 

@@ -111,7 +111,10 @@ export class PlannedStatements {
   /** A transaction whose snapshot predates the latest schema can use only a plan whose definitions are the same in both. */
   #suitsSnapshot(cached: ExecutablePlan | undefined): boolean {
     const behind = this.#session.transaction.olderSnapshot;
-    return behind === undefined || cached?.dependencies?.match(behind.pinned) === true;
+    if (behind === undefined) return true;
+    if (cached?.dependencies?.match(behind.pinned) !== true) return false;
+    // A query may rely on the uniqueness of an index, which holds only for locking reads.
+    return cached.isWrite || ![...(behind.duplicates?.keys() ?? [])].some((id) => cached.namedTables?.has(id));
   }
 
   #startStatement(counter: CommandCounter): void {

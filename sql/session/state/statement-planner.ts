@@ -31,6 +31,8 @@ export interface OlderSnapshotTransaction {
   /** The newest schema when its snapshot was taken. */
   readonly pinned: CatalogSnapshot;
   hasRead(tableId: number): boolean;
+  /** The unique indexes in which its view has duplicates, by table id. */
+  readonly duplicates: ReadonlyMap<number, ReadonlySet<number>> | undefined;
   /** Identifies the transaction to its metadata locks. */
   readonly owner: object;
 }

@@ -21,6 +21,8 @@ export class StatementScope {
   /** The statement waited for a metadata lock after its transaction had begun. */
   hasWaited = false;
   writesOwnOnly = false;
+  /** See `ExecutablePlan`. */
+  namedTables: ReadonlySet<number> | undefined;
   /** It takes shared locks on all that it reads. */
   locksReads = false;
   /** It has sent nothing to the client when it commits, so it can be retried if the commit fails. */

@@ -89,7 +89,10 @@ export interface TransactionSettings extends ModeSettings, CommitSettings {
   joined(transaction: Transaction, joined: Transaction): void;
 }
 
-type PlanTableAccess = Pick<ExecutablePlan, 'readTables' | 'writesOwnOnly' | 'locksReads' | 'columnarTables'>;
+type PlanTableAccess = Pick<
+  ExecutablePlan,
+  'readTables' | 'namedTables' | 'writesOwnOnly' | 'locksReads' | 'columnarTables'
+>;
 
 export class TransactionControl implements StatementTransaction {
   readonly mode: TransactionMode;
@@ -167,7 +170,7 @@ export class TransactionControl implements StatementTransaction {
     return this.#statement.attempt;
   }
 
-  /** The open transaction, if its view predates the latest schema. Its consistent reads then need their own plans. */
+  /** The open transaction, if its view does not fit the latest schema. Its consistent reads then need their own plans. */
   get olderSnapshot(): OlderSnapshotTransaction | undefined {
     return this.#transaction && this.#view.asOlderSnapshotTransaction(this.#settings.schema(), this.#transaction);
   }
@@ -228,6 +231,7 @@ export class TransactionControl implements StatementTransaction {
   startStatement(plan: PlanTableAccess = {}, isExpression = false): void {
     const { readTables, writesOwnOnly } = plan;
     this.#statement.writesOwnOnly = writesOwnOnly === true;
+    this.#statement.namedTables = plan.namedTables;
     this.#statement.canRetryCommit = plan.locksReads !== undefined;
     this.#statement.lockedAt = undefined;
     this.#statement.releaseReader();
@@ -278,11 +282,8 @@ export class TransactionControl implements StatementTransaction {
     if (this.isAutocommit) {
       if (this.#transaction !== undefined) return this.#transaction;
     } else if (!this.mode.readsCommitted) {
-      return (
-        this.#view.repaired ??
-        this.#view.reader ??
-        chain(this.#openReadView(), (view) => this.#checkSchemaVersion(view))
-      );
+      if (this.#view.repaired !== undefined) return this.#repairedReader(this.#view.repaired);
+      return this.#view.reader ?? chain(this.#openReadView(), (view) => this.#checkSchemaVersion(view));
     }
     this.#hasReadWithoutTransaction = true;
     const statement = this.#statement.readersLeft;
@@ -300,6 +301,16 @@ export class TransactionControl implements StatementTransaction {
     return reader;
   }
 
+  /** Throws SchemaChangedError if the plan may rely on a unique index that has duplicates in the view. */
+  #repairedReader(reader: IndexRepairReader): ValueOrPromise<Reader> {
+    const { namedTables } = this.#statement;
+    if (namedTables === undefined) return reader;
+    return chain(reader.findDuplicates(namedTables), (hasFoundNew) => {
+      if (hasFoundNew) throw new SchemaChangedError();
+      return reader;
+    });
+  }
+
   #lockingReader(): ValueOrPromise<Reader> {
     return chain(this.transactionForLocking(), (transaction) =>
       chain(this.forUpdateTs(), (forUpdateTs) => {
@@ -309,7 +320,7 @@ export class TransactionControl implements StatementTransaction {
     );
   }
 
-  noteWrite(table: IndexedTable, recordKey: Key): void {
+  noteWrite(table: IndexedTable, key: Key): void {
     const { viewTs } = this;
     // A view that is opened later sees the same row versions that were locked, so it needs no repair.
     if (viewTs === undefined) return;
@@ -322,7 +333,7 @@ export class TransactionControl implements StatementTransaction {
         this.#checkInterrupted();
       },
     });
-    this.#view.repaired.noteWrite(table, recordKey);
+    this.#view.repaired.noteWrite(table, key);
   }
 
   #rollBackTo(checkpoint: Checkpoint): void {

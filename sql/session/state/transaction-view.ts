@@ -23,11 +23,13 @@ export class TransactionView {
     for (const table of tables) this.#readTables.add(table);
   }
 
-  /** Describes `owner` to the planner if the view is open and predates the latest schema. */
+  /** Describes `owner` to the planner if the view is open, and predates the latest schema or has duplicates in a unique index. */
   asOlderSnapshotTransaction(latest: CatalogSnapshot, owner: Transaction): OlderSnapshotTransaction | undefined {
     const { pinned } = this;
-    if (pinned === undefined || pinned.version === latest.version || this.reader === undefined) return undefined;
-    return { pinned, owner, hasRead: (tableId) => this.#readTables?.has(tableId) === true };
+    if (pinned === undefined || this.reader === undefined) return undefined;
+    const duplicates = this.repaired?.duplicates;
+    if (pinned.version === latest.version && (duplicates?.size ?? 0) === 0) return undefined;
+    return { pinned, owner, duplicates, hasRead: (tableId) => this.#readTables?.has(tableId) === true };
   }
 
   close(): void {

@@ -7,6 +7,7 @@
  * - The exception is a table that the transaction has already read, where MySQL would have blocked the DDL. The
  *   transaction keeps reading that table with its old definition until it writes to it. From then on it reads it with the
  *   new definition. If the DDL has replaced the rows, that is impossible, and it fails with a deadlock, as in MySQL.
+ * - A unique index in which the transaction sees duplicates is marked (see `repaired-view.ts`).
  *
  * Locking reads and writes use the latest data and the latest schema.
  */
@@ -28,6 +29,8 @@ export interface SchemaHistory {
   readonly pinned: CatalogSnapshot;
   hasRead(tableId: number): boolean;
   hasWritten(tableId: number): boolean;
+  /** The unique indexes in which its view has duplicates, by table id. */
+  readonly duplicates: ReadonlyMap<number, ReadonlySet<number>> | undefined;
 }
 
 export class TransactionSchema extends CatalogSnapshot {
@@ -42,6 +45,16 @@ export class TransactionSchema extends CatalogSnapshot {
 
   /** Throws 1412, or TransactionError 'deadlock'. */
   override table(database: string, name: string): TableInfo | undefined {
+    const table = this.#tableAtSnapshot(database, name);
+    const marked = table && this.#history.duplicates?.get(table.id);
+    if (table === undefined || marked === undefined) return table;
+    const indexes = table.indexes.map(
+      (index): IndexInfo => (marked.has(index.id) ? { ...index, hasDuplicates: true } : index),
+    );
+    return { ...table, indexes };
+  }
+
+  #tableAtSnapshot(database: string, name: string): TableInfo | undefined {
     const { pinned, hasRead } = this.#history;
     const before = pinned.table(database, name);
     if (before !== undefined && hasRead(before.id))

@@ -74,8 +74,7 @@ export class RandomStatements {
     return { sql: `id = ${id}`, test: (row) => row.id === id, isSingleRow: true };
   }
 
-  /** A snapshot with own writes can have a unique value twice, so plain reads of `parent` do not search by `r`. */
-  #condition(usesR = true): Condition {
+  #condition(): Condition {
     const [id, other, k] = [this.#id(), this.#id(), this.#k()];
     const byR: Condition[] = [
       { sql: `r = ${id}`, test: (row) => row.r === id },
@@ -92,7 +91,7 @@ export class RandomStatements {
       { sql: `k = ${k} AND v % 20 = 0`, test: (row) => row.k === k && row.v % 20 === 0 },
       { sql: `(k = ${k} OR id = ${id})`, test: (row) => row.k === k || row.id === id },
       { sql: `k + 0 = ${k}`, test: (row) => row.k === k },
-      ...(usesR ? byR : []),
+      ...byR,
     ]);
   }
 
@@ -112,7 +111,7 @@ export class RandomStatements {
   }
 
   #read(table: TableName, lock: string): Statement {
-    const { sql, test, isSingleRow = false } = this.#condition(lock !== '' || table === 'child');
+    const { sql, test, isSingleRow = false } = this.#condition();
     const from = `FROM ${table} WHERE ${sql}`;
     const rows = (tables: Tables): Row[] => tables.select(table, test);
     const [text, run] = this.pick<[string, Statement['run']]>([
