@@ -53,6 +53,8 @@ export interface Host {
   readonly machineProcessors?: number;
   /** Absent where running code takes no time. */
   cpuTimes?(): CpuTimes;
+  /** The release of the IANA time zone database that `Intl` uses, such as 2026a, if the runtime reports it. */
+  readonly timeZoneData?: string | undefined;
   /** The environment variables of the process. */
   readonly variables: Readonly<Record<string, string | undefined>>;
   /** Returns a hexadecimal id that is equal for processes that can see each other's process ids. */

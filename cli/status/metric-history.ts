@@ -3,7 +3,7 @@
  * process only when a dashboard asks for them.
  */
 
-import { type Env, type Metrics, type MetricValue, PeriodicTask, reportIfBug, sum } from '../../base/index.ts';
+import { type Env, type Metrics, type MetricValue, PeriodicTask, realEnv, reportIfBug, sum } from '../../base/index.ts';
 import {
   type GaugeName,
   HISTORY_RETENTION_MS,
@@ -110,6 +110,7 @@ export class MetricHistory {
       samples: this.#samples.filter(({ atMs }) => atMs > sinceMs),
       current,
       failure,
+      timeZoneData: realEnv.host.timeZoneData,
       unreachableStores: links.flatMap(([storeId, isBroken]) => (isBroken === 1 ? [Number(storeId)] : [])),
     };
   }

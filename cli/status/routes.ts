@@ -2,6 +2,7 @@
 
 import { getRequestListener } from '@hono/node-server';
 import { type Context, Hono } from 'hono';
+import { realEnv } from '../../base/index.ts';
 import { healthFailure } from './health-check.ts';
 import { processPage } from './process-page.ts';
 import type { Routes, StatusSource } from './status-server.ts';
@@ -27,7 +28,7 @@ export async function openRoutes(source: StatusSource): Promise<Routes> {
   app.get('/metrics', async (context) =>
     context.text(await source.metrics.render(), 200, { 'content-type': source.metrics.contentType }),
   );
-  app.get('/status', (context) => context.json(source.status()));
+  app.get('/status', (context) => context.json({ ...source.status(), timeZoneData: realEnv.host.timeZoneData }));
   // The liveness probe always succeeds, because a restart does not help a process that is waiting for other nodes.
   app.get('/live', (context) => context.json({ status: 'ok' }));
   const warnings = source.warnings?.length ? { warnings: source.warnings } : {};

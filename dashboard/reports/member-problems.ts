@@ -38,6 +38,7 @@ export function memberProblems(reports: readonly MemberReport[], pd: PdHealth, o
     }),
     ...reports.flatMap((report) => processProblems(report, pd)),
     ...clockProblems(reports),
+    ...timeZoneProblems(reports),
     ...certificateProblems(reports),
     ...certificateReloadProblems(reports),
   ];
@@ -112,11 +113,11 @@ function processAddressOf(report: MemberReport): string {
 }
 
 /** Returns a figure once for each process that reports it, although a node reports for each of its roles. */
-function figureByProcess(
+function figureByProcess<T>(
   reports: readonly MemberReport[],
-  figureOf: (metrics: Partial<MetricReport>) => number | undefined,
-): readonly (readonly [address: string, figure: number])[] {
-  const figures = new Map<string, number>();
+  figureOf: (metrics: Partial<MetricReport>) => T | undefined,
+): readonly (readonly [address: string, figure: T])[] {
+  const figures = new Map<string, T>();
   for (const report of reports) {
     const figure = figureOf(metricsOf(report) ?? {});
     if (figure !== undefined) figures.set(processAddressOf(report), figure);
@@ -132,6 +133,15 @@ function clockProblems(reports: readonly MemberReport[]): readonly Problem[] {
         `${address} is ${Math.round(Math.abs(seconds))} seconds ${seconds > 0 ? 'behind' : 'ahead'}`,
     );
   return skews.length === 0 ? [] : [problem('clock-skew', `Clocks differ from the time of PD: ${skews.join(', ')}`)];
+}
+
+/** PD converts no times. */
+function timeZoneProblems(reports: readonly MemberReport[]): readonly Problem[] {
+  const converting = reports.filter(({ type }) => type !== 'pd');
+  const releases = figureByProcess(converting, ({ timeZoneData }) => timeZoneData);
+  if (new Set(releases.map(([, release]) => release)).size < 2) return [];
+  const list = releases.map(([address, release]) => `${address} has ${release}`).join(', ');
+  return [problem('time-zones-differ', `The time zone data differs between processes: ${list}`)];
 }
 
 function certificateReloadProblems(reports: readonly MemberReport[]): readonly Problem[] {

@@ -72,6 +72,8 @@ export interface MetricReport {
   readonly unreachableStores?: readonly number[] | undefined;
   /** Is 1 if the process has refused the current files of its cluster certificate. */
   readonly certificateReloadFailed?: number | undefined;
+  /** The release of the time zone database that the process uses. */
+  readonly timeZoneData?: string | undefined;
   /** The seconds until each TLS certificate of the process expires, by its use. */
   readonly certificateSeconds?: Readonly<Record<string, number>> | undefined;
 }

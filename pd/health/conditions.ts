@@ -116,6 +116,11 @@ export const CONDITIONS = {
     remedy:
       'Synchronize the clocks of all machines. If they are correct, the timestamps of PD are ahead after a clock jump or a recovery, and return by themselves. The setting `clock-slew-percent` shortens that.',
   },
+  'time-zones-differ': {
+    severity: 'degraded',
+    remedy:
+      'Run the same release of Node on all machines. Until then, local times in a zone whose rules have changed depend on the server that converts them.',
+  },
   'certificate-expiring': {
     severity: 'degraded',
     remedy:

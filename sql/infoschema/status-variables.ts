@@ -124,6 +124,7 @@ function serverValues({ server, statement }: VirtualContext): StatusValues {
     Prepared_stmt_count: all.reduce((sum, process) => sum + process.preparedStatementCount, 0),
     Threads_connected: processes.size,
     Threads_running: all.filter((process) => process.command() !== 'Sleep').length,
+    Time_zone_data: server.env.host.timeZoneData ?? '',
     Uptime: status.uptimeSeconds(),
     Uptime_since_flush_status: status.secondsSinceFlush(),
   };

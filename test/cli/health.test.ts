@@ -135,6 +135,16 @@ test('wrong clocks, expiring certificates and failed backups are reported once f
   ]);
 });
 
+test('processes with different time zone data are a problem, unless they convert no times or do not report it', () => {
+  const having = (type: MemberReport['type'], address: string, timeZoneData?: string): MemberReport =>
+    report(type, address, { details: { timeZoneData } });
+  const agreeing = [having('tidb', 'a:1', '2026a'), having('binlog', 'b:1', '2026a'), having('tidb', 'old:1')];
+  assert.deepEqual(messages(ASSESSED, ...agreeing, having('pd', 'p:1', '2025c')), []);
+  assert.deepEqual(messages(ASSESSED, ...agreeing, having('tidb', 'c:1', '2025c')), [
+    'time-zones-differ: The time zone data differs between processes: a:1 has 2026a, b:1 has 2026a, c:1 has 2025c.',
+  ]);
+});
+
 test('a certificate that a reload has refused is a problem', () => {
   const reports = [0, 1].map((n) => report('binlog', `n:${n}`, { details: { certificateReloadFailed: n } }));
   assert.deepEqual(messages(ASSESSED, ...reports), [

@@ -121,6 +121,7 @@ function bunHeap(): Heap {
 export const realHost: Host = {
   ...(runtime === 'bun' ? bunHeap() : v8Heap()),
   memoryBytes: memoryBytes(),
+  timeZoneData: process.versions['tz'],
   privateBytes,
   cpuTimes,
   openFilesLimit: () => openFilesLimit(readLinuxSystemFile('/proc/self/limits')),
