@@ -132,6 +132,8 @@ export const FEATURES = {
   'held-lock-checks': 31,
   /** Only confirmed copies of the binlog have a vote when binlog nodes differ. */
   'confirmed-binlogs': 31,
+  /** Every gateway computes generated columns with revision 2 of the functions. */
+  'revised-functions': 31,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

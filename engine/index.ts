@@ -9,6 +9,7 @@ export {
   defaultCollation,
   findCollation,
   hasEastAsianTailoring,
+  hasInexactOrder,
   legacyCollationVariant,
   systemCollation,
   UNICODE_CHARSETS,
@@ -205,7 +206,7 @@ export { MATCH } from './expression/functions/fulltext.ts';
 export { resolveAssignment, resolveUserVariable } from './expression/functions/information.ts';
 export { jsonValueCollation, resolveJsonValue } from './expression/functions/json-value.ts';
 export { type LikeSegment, likeMatcher, likeSegments, nameMatcher } from './expression/functions/like.ts';
-export { correctlyRoundedPower, invalidLogarithm, roundDouble } from './expression/functions/numeric.ts';
+export { invalidLogarithm, roundDouble } from './expression/functions/numeric.ts';
 export { isStrongEnough } from './expression/functions/password-strength.ts';
 export { limitValue, reportSeveralRows } from './expression/functions/subquery-checks.ts';
 export { isNumeric, isTemporal, isTextual } from './expression/functions/type-groups.ts';
@@ -369,6 +370,7 @@ export {
   jsonObject,
 } from './types/json.ts';
 export { doubleCastText, doubleText, fixedPointText, floatCastText, floatText } from './types/number-text.ts';
+export { correctlyRoundedPower } from './types/power.ts';
 export { MAX_TIME_MICROS, parseTime, timeFromNumber, timeText } from './types/time-value.ts';
 export { findTimeZone, isObsoleteZoneName, type TimeZone, UTC } from './types/time-zone.ts';
 export type { Batch, Vector } from './vector/batch.ts';

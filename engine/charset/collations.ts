@@ -244,6 +244,13 @@ export function hasEastAsianTailoring({ name }: Collation): boolean {
   return name.startsWith('utf8mb4_ja_') || name.startsWith('utf8mb4_zh_');
 }
 
+const INEXACT_ORDERS = /_czech_cs$|_da_0900_as_cs$|_tolower_ci$|_mysql500_ci$|^gb18030_unicode_520_ci$/;
+
+/** Returns whether the collation sorts ordinary letters differently than in MySQL. Only existing columns may use it. */
+export function hasInexactOrder({ name }: Collation): boolean {
+  return INEXACT_ORDERS.test(name);
+}
+
 /** utf8mb4_0900_ai_ci, the default of MySQL 8.0. */
 export const defaultCollation = defined(byName.get('utf8mb4_0900_ai_ci'), 'the default collation exists');
 /** The collation of names and other strings that the server makes up, as in MySQL. */

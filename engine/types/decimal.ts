@@ -17,6 +17,9 @@ const DIGITS_PER_WORD = 9;
 /** MySQL computes in nine words of nine digits. */
 const MAX_DECIMAL_WORDS = 9;
 
+/** One word is left for the digits before the point. */
+const MAX_LITERAL_SCALE = (MAX_DECIMAL_WORDS - 1) * DIGITS_PER_WORD;
+
 const SMALL_POWERS_OF_TEN = Array.from({ length: 16 }, (_, i) => 10 ** i);
 const BIGINT_POWERS_OF_TEN = Array.from({ length: 160 }, (_, i) => 10n ** BigInt(i));
 
@@ -46,6 +49,11 @@ export class Decimal {
   static parse(text: string): Decimal | undefined {
     const prefix = parseDecimalPrefix(text);
     return prefix.length === text.length && prefix.value !== undefined ? prefix.value : undefined;
+  }
+
+  /** Parses the digits of a literal, which may have more places than a column. */
+  static parseLiteral(text: string): Decimal {
+    return parseDecimalPrefix(text, MAX_LITERAL_SCALE).value ?? Decimal.zero;
   }
 
   /**

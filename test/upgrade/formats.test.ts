@@ -29,6 +29,7 @@ import { VECTOR_INDEX_FORMAT } from '../../sql/columnar/storage/vector-index/ind
 import { FORMAT as COLUMNAR_REPLICA_FILES } from '../../sql/columnar/worker/manifest.ts';
 import { FORMAT as XA_RECORDS } from '../../sql/schema/catalog/xa-records.ts';
 import { FORMAT as TABLE_STATISTICS } from '../../sql/schema/statistics/collected-table.ts';
+import { FUNCTION_REVISION } from '../../sql/schema/table/function-revision.ts';
 import { FORMAT as PLAN_BINDINGS } from '../../sql/session/plan-bindings/binding-store.ts';
 import { FORMAT as REPLICATION_CHANNELS } from '../../sql/session/replication/channels/channel-records.ts';
 import { FORMAT as CHANGE_FEED_CHECKPOINT } from '../../tikv-lite/feed/persisted-writes.ts';
@@ -69,6 +70,7 @@ const FORMATS = {
   'XA records': XA_RECORDS,
   'Spatial index entries': SPATIAL_INDEX_FORMAT,
   'String keys': STRING_KEY_FORMAT,
+  'Function revision of generated columns': FUNCTION_REVISION,
   'Plan bindings': PLAN_BINDINGS,
   'Binlog notes': BINLOG_NOTE_FORMAT,
   'Order records on TiKV': ORDER_RECORD_FORMAT,

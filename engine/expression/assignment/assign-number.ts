@@ -8,6 +8,7 @@ import type { FieldType } from '../../types/field-type.ts';
 import { INTEGER_BYTES, type IntegerName, UNSPECIFIED_SCALE } from '../../types/field-types.ts';
 import type { Json } from '../../types/json.ts';
 import { DOUBLE_PREFIX, restIsSpace } from '../../types/number-parse.ts';
+import { correctlyRoundedPower } from '../../types/power.ts';
 import { timeToNumber } from '../../types/time-value.ts';
 import { intOfBytes, temporalToDecimal } from '../cast/cast.ts';
 import { decimalOfJsonNumber } from '../cast/json-cast.ts';
@@ -212,7 +213,7 @@ function maxRealValue(type: FieldType): number {
 }
 
 function roundReal(value: number, scale: number): number {
-  const factor = 10 ** scale;
+  const factor = correctlyRoundedPower(10, scale);
   const shifted = value * factor;
   if (!Number.isFinite(shifted)) return value;
   const floor = Math.floor(shifted);

@@ -4,6 +4,7 @@
  * rounds the operands instead where that has the same effect, so that joins can hash them and indexes stay usable.
  */
 
+import { correctlyRoundedPower } from '../../types/power.ts';
 import { callOf, type Expression, isAnyNullable } from '../expression.ts';
 import { isNumeric } from '../functions/type-groups.ts';
 import { binaryCollation, doubleType, NOT_FIXED_DECIMALS, withNullable } from '../result-types.ts';
@@ -58,7 +59,7 @@ function hasProductOrQuotient(value: Expression): boolean {
 const MAX_SCALED_VALUE = 2 ** 50;
 
 export const fixedDecimalsFunction = castDefinition(FUNCTION_NAME, (call): Converter => {
-  const power = 10 ** call.type.scale;
+  const power = correctlyRoundedPower(10, call.type.scale);
   return (_context, value) => {
     const scaled = Math.abs(value as number) * power;
     if (scaled >= MAX_SCALED_VALUE) return value;

@@ -7,6 +7,7 @@ import { sqlErrors } from '../../errors/sql-errors.ts';
 import { canonicalInt, type Datum, INT64_MIN, type Int } from '../../types/datum.ts';
 import { Decimal } from '../../types/decimal.ts';
 import type { FieldType } from '../../types/field-type.ts';
+import { correctlyRoundedPower } from '../../types/power.ts';
 import { castNode, castTo } from '../cast/implicit-cast.ts';
 import { roundHalfEven } from '../cast/number-text.ts';
 import {
@@ -231,13 +232,6 @@ const log = scalar({
     return base > 0 && base !== 1 && x > 0 ? Math.log(x) / Math.log(base) : invalidLogarithm(context);
   },
 });
-
-/** Beyond 2^53, JavaScript's `**` on integers may not give the nearest double. */
-export function correctlyRoundedPower(x: number, y: number): number {
-  const rough = x ** y;
-  const isWhole = Math.abs(rough) > 2 ** 53 && Number.isFinite(rough) && Number.isInteger(x) && Number.isInteger(y);
-  return isWhole ? Number(BigInt(x) ** BigInt(y)) : rough;
-}
 
 function power(name: string) {
   return scalar({

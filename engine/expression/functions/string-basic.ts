@@ -7,9 +7,8 @@ import type { Collation } from '../../charset/collation.ts';
 import { binaryStringOf } from '../../encoding/text-bytes.ts';
 import type { Datum, Int } from '../../types/datum.ts';
 import type { FieldType } from '../../types/field-type.ts';
-import { castTo, convertToCollation } from '../cast/implicit-cast.ts';
+import { castTo, castToText, convertToCollation } from '../cast/implicit-cast.ts';
 import { castComparedText, castSearchedText } from '../cast/lossless-cast.ts';
-import { isRuntimeConstant } from '../cast/operand-cast.ts';
 import { aggregateCollations, jsonCollation } from '../collation-aggregation.ts';
 import { comparatorOf } from '../compare.ts';
 import { type CompiledNode, nodeFromRowFunction, vectorizeVariadic } from '../compiled-node.ts';
@@ -390,38 +389,37 @@ const field: FunctionDefinition = {
   },
 };
 
+/** A third argument, which only `findInSet` adds, is the list in which the position of a found item is counted. */
 const findInList = withCommonCollation(
   scalar({
     name: 'find_in_set',
     traits: IMMUTABLE,
-    args: ['text', 'text'],
+    args: ['text', 'text', 'text'],
+    optional: 1,
     result: nullableIfArgumentsNullable(LIST_POSITION_TYPE),
     bind: (call) => {
       const { collation } = call.args[0]!.type;
-      return (_context, needle, list) => {
-        if (list === '') return 0;
-        return (
-          list.split(',').findIndex((item) => item === needle || collation.compareUnpadded(item, needle) === 0) + 1
-        );
+      const positionIn = (list: string, needle: string): number =>
+        list.split(',').findIndex((item) => item === needle || collation.compareUnpadded(item, needle) === 0) + 1;
+      return (_context, needle: string, list: string, members?: string) => {
+        const position = list === '' ? 0 : positionIn(list, needle);
+        return position === 0 || members === undefined ? position : positionIn(members, needle);
       };
     },
   }),
 );
 
-/**
- * For a fixed string and a SET column, the result is the member's position in the column definition, not in the row's
- * value.
- */
+/** For a SET column, the result is the member's position in the column definition, not in the row's value. */
 const findInSet: FunctionDefinition = {
   ...findInList,
+  maxArgs: 2,
   resolve: (args, options) => {
-    const [needle, list] = args as [Expression, Expression];
-    const place = findInList.resolve(args, options);
-    if (list.kind !== 'column' || list.type.class !== 'set' || !isRuntimeConstant(needle)) return place;
+    const list = args[1] as Expression;
+    const call = findInList.resolve(args, options);
+    if (list.kind !== 'column' || list.type.class !== 'set' || call.kind !== 'call') return call;
     const value = list.type.elements.join(',');
-    const type = stringType(value.length, list.type.collation);
-    const defined = findInList.resolve([needle, { kind: 'constant', value, type, coercibility: 2 }], options);
-    return callOf('if', [place, defined, place], place.type);
+    const members: Expression = { kind: 'constant', value, type: stringType(value.length, list.type.collation) };
+    return { ...call, args: [...call.args, castToText(members, call.args[0]!.type.collation)] };
   },
 };
 

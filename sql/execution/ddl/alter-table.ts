@@ -51,7 +51,7 @@ import { renamedTable } from './constraint-names.ts';
 import { changeSchema, checkNotReadOnly, type DdlContext, qualify, type TableChange } from './ddl-context.ts';
 import { checkCopiedRows, checkExistingRows } from './existing-rows.ts';
 import { warnOfDuplicateIndexes, withSpatialEntries, withUniqueCheckOrder } from './index-definition.ts';
-import { inKeyFormatOfJob, withAlteredKeys } from './key-formats.ts';
+import { inKeyFormatOfJob, withAlteredKeys, withFunctionRevision } from './key-formats.ts';
 import { prepareOnlineChange } from './online-change.ts';
 import { carryOverIdCounters, shadowTable } from './online-copy.ts';
 import { addedIndexes, dropIndexes, MIN_ROWS_FOR_ONLINE_DDL, mayDropOnline, requireUnchanged } from './online-index.ts';
@@ -125,7 +125,7 @@ export async function alterTable(given: DdlContext, node: ddl.AlterTable): Promi
     await checkGeneratedFromZeroDates(context, proposed);
   }
   const replicable = validateForMysqlReplicas(context, database, drafted, before);
-  const checked = withAlteredKeys(context, before, replicable, node.actions);
+  const checked = withFunctionRevision(context, withAlteredKeys(context, before, replicable, node.actions), before);
   const enablesKeys = node.actions.length === 1 && node.actions[0]?.kind === 'enable-keys';
   const after = enablesKeys && hasSpatialEntries ? withSpatialEntries(checked) : checked;
   const rename = node.actions.findLast((action) => action.kind === 'rename-table');

@@ -3,7 +3,7 @@
  * order. A column selected from a table inherits its default and comment.
  */
 
-import { type FieldType, sqlErrors, type TableInfo } from '../../../engine/index.ts';
+import { type FieldType, MAX_DECIMAL_SCALE, sqlErrors, type TableInfo } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
 import type * as ddl from '../../../parser/index.ts';
 import { quoteQualified } from '../../../parser/index.ts';
@@ -152,6 +152,11 @@ function dataType(type: FieldType, maxIntDigits: number): ast.DataType {
       ...defaultTypeAttributes,
       name: (kind === 'geomcollection' ? 'geometrycollection' : kind) as ast.DataType['name'],
     };
+  }
+  // A literal may have more places than a column.
+  if (type.name === 'decimal' && type.scale > MAX_DECIMAL_SCALE) {
+    const length = Math.max(type.length - type.scale, 1) + MAX_DECIMAL_SCALE;
+    return dataType({ ...type, length, scale: MAX_DECIMAL_SCALE }, maxIntDigits);
   }
   const isShort = type.name === 'bigint' && type.length > 0 && type.length <= maxIntDigits;
   const isFixedReal = type.class === 'real' && type.scale < 31;

@@ -16,6 +16,7 @@ import {
 import type * as ddl from '../../../parser/index.ts';
 import type { DdlJob } from '../../schema/catalog/ddl-job.ts';
 import { type PartitionSelector, partitionFunction } from '../../schema/partition/partition-function.ts';
+import { FUNCTION_REVISION, mayHaveOutdatedValues } from '../../schema/table/function-revision.ts';
 import { columnCollation, type DdlContext } from './ddl-context.ts';
 import { refreshHiddenColumnType } from './functional-index.ts';
 import { checkPartitioning } from './partitions/partition-definition.ts';
@@ -52,6 +53,17 @@ export function withAlteredKeys(
     if (old !== undefined && dependsOnKeyFormat(before, old)) return old.hasLegacyKeys === true;
     return !isActive || (isScattered && unique);
   });
+}
+
+/** Marks the generated columns of which no value was computed by an earlier version, so that plans may rely on them. */
+export function withFunctionRevision({ features }: DdlContext, table: TableInfo, before?: TableInfo): TableInfo {
+  if (!features.has('revised-functions') || !table.columns.some(mayHaveOutdatedValues)) return table;
+  const outdated = new Set(before?.columns.filter(mayHaveOutdatedValues).map(({ id }) => id));
+  const columns = table.columns.map((column): ColumnInfo => {
+    if (column.generated === undefined || !mayHaveOutdatedValues(column) || outdated.has(column.id)) return column;
+    return { ...column, generated: { ...column.generated, revision: FUNCTION_REVISION } };
+  });
+  return { ...table, columns };
 }
 
 /** These are the two statements with which MySQL rebuilds a table. */

@@ -26,6 +26,7 @@ import { checkExpression } from './expression-rules.ts';
 import { buildForeignKey, withoutRedundantIndexes } from './foreign-key.ts';
 import { isNullableInMysql } from './functional-index.ts';
 import { buildIndex } from './index-definition.ts';
+import { checkStringRules } from './string-rules.ts';
 import { readOptions } from './table-options.ts';
 import { MAX_INDEXES } from './table-validation.ts';
 
@@ -236,4 +237,5 @@ export function checkColumnExpressions(context: DdlContext, table: TableInfo, be
     checkExpression({ kind: 'default', name, column }, parseExpression(given.text), table.columns);
     bindRowExpressionSql(given.text, table.name, table.columns, context.environment);
   }
+  checkStringRules(context, table, before);
 }

@@ -32,7 +32,7 @@ import {
   writableDatabase,
 } from './ddl-context.ts';
 import { warnOfDuplicateIndexes, withoutCheckOrder } from './index-definition.ts';
-import { withNewestKeys } from './key-formats.ts';
+import { withFunctionRevision, withNewestKeys } from './key-formats.ts';
 import { withIndexScopes } from './partitions/index-scope.ts';
 import { buildPartitioning, partitioningIfSupported } from './partitions/partition-definition.ts';
 import { checkMayHavePartitions } from './partitions/partition-rules.ts';
@@ -92,7 +92,7 @@ function newTable(
   const table = validateForMysqlReplicas(
     context,
     database,
-    checkReferences(context, schema, database, withNewestKeys(context, built)),
+    checkReferences(context, schema, database, withFunctionRevision(context, withNewestKeys(context, built))),
   );
   if (isTemporaryTable(table) && table.indexes.some(({ kind }) => kind === 'fulltext'))
     throw sqlErrors.fulltextTempTable();
@@ -208,7 +208,8 @@ export async function createTableLike(context: DdlContext, node: ddl.CreateTable
     validateDefinition(context, table, like);
     checkDanglingReferences(schema, database, table);
     logTableLike(context, table);
-    return putNewTable(context, schema, database, withNewestKeys(context, withInheritedTtl(context, table)));
+    const empty = withFunctionRevision(context, withNewestKeys(context, withInheritedTtl(context, table)));
+    return putNewTable(context, schema, database, empty);
   });
 }
 

@@ -75,6 +75,8 @@ export interface PlanEnvironment {
   readonly stringParameters?: StringParameters | undefined;
   /** The bound expression belongs to a table, so sessions in any time zone may evaluate it. */
   readonly isForAllSessions?: boolean;
+  /** See `CheckedStatement`. */
+  readonly isNewDefinition?: boolean;
   /** The client counts found rows instead of changed ones (CLIENT_FOUND_ROWS). */
   readonly countFoundRows: boolean;
   /**
@@ -202,7 +204,7 @@ export class BindContext {
     this.#invokerPrivileges = environment.needs;
     this.#parameterSlotCounter = environment.parameterTypes.length;
     const isInDefinition = (): boolean => this.isOfTable || this.#viewDepth > 0;
-    this.strings = new StatementStringChecks(environment, isInDefinition);
+    this.strings = new StatementStringChecks(environment, () => this.isOfTable && environment.isNewDefinition !== true);
     this.resolveOptions = {
       collationConnection: environment.collationConnection,
       sqlMode: environment.sqlMode,

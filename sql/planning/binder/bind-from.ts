@@ -11,6 +11,7 @@ import { rejectMergeTable } from '../../schema/catalog/merged-tables.ts';
 import type { HistoricalSchema } from '../../schema/catalog/versions/past-schema.ts';
 import { missingTable } from '../../schema/catalog/virtual-schema.ts';
 import { arrayExpressionText } from '../../schema/table/array-index.ts';
+import { mayHaveOutdatedValues } from '../../schema/table/function-revision.ts';
 import { type CompatibilityHost, refuseUnlessReplayed } from '../../statement/compatibility.ts';
 import { givenOrCurrentDatabase } from '../../statement/default-database.ts';
 import { namedPartitions } from '../optimizer/partition-access.ts';
@@ -234,9 +235,11 @@ function tableColumns(context: BindContext, table: TableInfo, relation: Relation
     const origin = originOf(relation.database, table, column);
     const scopeColumn = { uid, type, name, relation, origin, hidden };
     if (column.isIndexExpression !== true) scopeColumns.push(scopeColumn);
-    else if (column.elementType !== undefined)
+    if (mayHaveOutdatedValues(column)) continue;
+    if (column.elementType !== undefined)
       indexed.push({ text: arrayExpressionText(column), column: scopeColumn, arrayOffset: column.offset });
-    else indexed.push({ text: column.generated?.text ?? '', column: scopeColumn });
+    else if (column.isIndexExpression === true)
+      indexed.push({ text: column.generated?.text ?? '', column: scopeColumn });
     indexed.push(...equivalentExpressions(table, column, scopeColumn));
   }
   if (stored && !table.pkIsHandle && !table.isCommonHandle) {

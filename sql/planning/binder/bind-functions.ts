@@ -10,6 +10,7 @@ import {
   type FieldType,
   fieldTypes,
   findCollation,
+  hasInexactOrder,
   INDEX_FUNCTIONS,
   isVectorFunction,
   isVectorIndex,
@@ -27,6 +28,7 @@ import {
   vectorType,
 } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
+import { refuseUnlessReplayed } from '../../statement/compatibility.ts';
 import { setNamesBinaryCollation } from '../../statement/literal-collation.ts';
 import { containsNode } from './ast-walk.ts';
 import type { ExpressionBinder } from './bind-expression.ts';
@@ -41,6 +43,7 @@ import {
 import { inferTypeFromCast } from './parameter-types.ts';
 import { tableOfOrigin } from './result-columns.ts';
 import { isStoredCall } from './stored-calls.ts';
+import { inexactOrder } from './string-checks.ts';
 
 type SpecialSyntaxFunction =
   | ast.LikeExpression
@@ -228,10 +231,13 @@ function bindTrim(binder: ExpressionBinder, node: ast.TrimFunction): Expression 
 
 function bindCollate(binder: ExpressionBinder, node: ast.CollateExpression): Expression {
   const collation = checkedCollation(node.collation, undefined);
+  const { strings, isInView, environment } = binder.context;
+  if (hasInexactOrder(collation) && strings.isEnabled && !isInView)
+    environment.checks?.set(collation.name, (statement) => refuseUnlessReplayed(statement, inexactOrder(collation)));
   const operand = binder.bind(node.operand);
   const own = operand.type.collation;
   // MySQL meets a mix inside the operand before it finds that the collation does not suit it.
-  if (own.charset !== collation.charset) binder.context.strings.requireExact(operand, own);
+  if (own.charset !== collation.charset) strings.requireExact(operand, own);
   return resolveCollate(operand, collation);
 }
 
@@ -260,7 +266,7 @@ function jsonValueDefault(value: ast.Expression, returning: FieldType | undefine
     return returning?.class === 'json' ? parseJsonText(literal.value, 1, 'json_value') : literal.value;
   }
   const sign = isNegative ? '-' : '';
-  if (literal.kind === 'integer' || literal.kind === 'decimal') return Decimal.parse(`${sign}${literal.text}`) ?? null;
+  if (literal.kind === 'integer' || literal.kind === 'decimal') return Decimal.parseLiteral(`${sign}${literal.text}`);
   if (literal.kind === 'null') return null;
   throw sqlErrors.notSupportedYet('a JSON_VALUE default that is not a literal');
 }

@@ -187,7 +187,7 @@ function operandType(node: ast.Literal, { environment }: BindContext): FieldType
   if (node.kind === 'string') return textType(operandLength(node.value), environment.collationConnection);
   if (node.kind === 'integer') return node.value > MAX_SIGNED ? unsignedOperandType : signedOperandType;
   if (node.kind !== 'decimal') return doubleOperandType;
-  const value = parseDecimal(node.text);
+  const value = Decimal.parseLiteral(node.text);
   return decimalType(Math.min(65, operandDigits(value) + value.scale), value.scale);
 }
 
@@ -196,7 +196,7 @@ function literalConstant(node: ast.Literal, context: BindContext, negative: bool
     case 'integer':
       return integerConstant(node, negative);
     case 'decimal': {
-      const value = parseDecimal(negative ? `-${node.text}` : node.text);
+      const value = Decimal.parseLiteral(negative ? `-${node.text}` : node.text);
       const digits = Math.max(1, value.integerDigits) + value.scale;
       return { kind: 'constant', value, type: decimalType(Math.min(65, digits), value.scale) };
     }
@@ -229,7 +229,7 @@ function integerConstant(node: ast.IntegerLiteral, negative: boolean): ConstantE
   }
   const value = negative ? -node.value : node.value;
   if (value < -MAX_SIGNED - 1n) {
-    const decimal = parseDecimal(value.toString());
+    const decimal = Decimal.parseLiteral(value.toString());
     return { kind: 'constant', value: decimal, type: { ...fieldTypes.decimal(digits, 0), nullable: false } };
   }
   return { kind: 'constant', value: canonicalInt(value), type: integerType(value > MAX_SIGNED, digits) };
@@ -375,10 +375,6 @@ function temporalConstant(node: ast.TemporalLiteral, context: BindContext): Cons
 
 function fractionDigits(text: string): number {
   return Math.min(6, /\.(\d*)/.exec(text)?.[1]?.length ?? 0);
-}
-
-function parseDecimal(text: string): Decimal {
-  return Decimal.parse(text) ?? Decimal.zero;
 }
 
 function collationOf(charset: string): Collation {

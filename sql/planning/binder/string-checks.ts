@@ -18,7 +18,7 @@ import {
   sqlErrors,
   UNICODE_CHARSETS,
 } from '../../../engine/index.ts';
-import { reportTolerated } from '../../statement/compatibility.ts';
+import { type IgnoredFeature, reportTolerated } from '../../statement/compatibility.ts';
 import type { PlanCheck } from '../../statement/statement-context.ts';
 import { addOperandCheck } from './operand-checks.ts';
 
@@ -26,6 +26,12 @@ export interface CheckedStatement {
   readonly checks?: Map<string, PlanCheck>;
   readonly parameterTypes: readonly unknown[];
   readonly collationConnection: Collation;
+  /** The expression is about to become part of a table. */
+  readonly isNewDefinition?: boolean;
+}
+
+export function inexactOrder({ name }: Collation): IgnoredFeature {
+  return { what: `COLLATE ${name}`, instead: 'its letters sort in another order than in MySQL' };
 }
 
 export class StatementStringChecks implements StringChecks {
@@ -36,15 +42,16 @@ export class StatementStringChecks implements StringChecks {
   /** The expressions that compute the result columns of queries, by the key of the expression that reads them. */
   readonly #sources = new Map<string, readonly Expression[]>();
   readonly #statement: CheckedStatement;
-  readonly #isInDefinition: () => boolean;
+  readonly #isStoredInTable: () => boolean;
 
-  constructor(statement: CheckedStatement, isInDefinition: () => boolean) {
+  constructor(statement: CheckedStatement, isStoredInTable: () => boolean) {
     this.#statement = statement;
-    this.#isInDefinition = isInDefinition;
+    this.#isStoredInTable = isStoredInTable;
   }
 
+  /** The expressions of a table are checked when they are defined, so that no later check can stop its writes. */
   get isEnabled(): boolean {
-    return !this.#isInDefinition();
+    return !this.#isStoredInTable();
   }
 
   /** Subqueries have the slots after the statement's parameters. */
@@ -57,11 +64,13 @@ export class StatementStringChecks implements StringChecks {
     const charset = findCharset(collation.charset);
     const isLossy = (value: Datum | undefined): boolean => typeof value === 'string' && !charset?.canEncode(value);
     const instead = 'the string keeps its characters';
-    if (isTolerated && operand.kind === 'call') {
+    if (operand.kind === 'call') {
       const check: OperandCheck = (_context, value) => {
         if (isLossy(value)) throw mixError();
       };
-      this.#kept.set(operand, () => addOperandCheck(this.#statement, operand, check));
+      const refuse = (): void => addOperandCheck(this.#statement, operand, check);
+      if (isTolerated) this.#kept.set(operand, refuse);
+      else if (this.#statement.isNewDefinition === true) refuse();
     } else if (isTolerated && !this.isComputed(operand))
       this.#kept.set(operand, () => this.requireEncodable(operand, collation, mixError, false));
     if (operand.kind === 'constant' && isLossy(operand.value)) {

@@ -1,9 +1,10 @@
 /** Binds expressions over one table row: defaults, generated columns and checks. They reference columns by offset. */
 
-import type { ColumnInfo, Expression } from '../../../engine/index.ts';
+import type { ColumnInfo, Expression, TableInfo } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
 import { parseExpression } from '../../../parser/index.ts';
 import type { RowBinder } from '../../schema/table/table-rules.ts';
+import type { PlanCheck, StatementContext } from '../../statement/statement-context.ts';
 import type { PlanEnvironment } from './bind-context.ts';
 import { ExpressionBinder } from './bind-expression.ts';
 import { newBlock } from './block.ts';
@@ -33,6 +34,18 @@ export function bindRowExpressionSql(
   environment: PlanEnvironment,
 ): Expression {
   return bindRowExpression(parseExpression(text), tableName, columns, environment);
+}
+
+/** Runs the checks that an expression would get in a statement, before it becomes part of the table. */
+export function checkNewRowExpression(
+  text: string,
+  table: TableInfo,
+  environment: PlanEnvironment,
+  statement: StatementContext,
+): void {
+  const checks = new Map<string, PlanCheck>();
+  bindRowExpressionSql(text, table.name, table.columns, { ...environment, checks, isNewDefinition: true });
+  for (const check of checks.values()) check(statement);
 }
 
 /** Returns the binder that the table layer uses for defaults, generated columns and checks. */

@@ -55,6 +55,7 @@ interface ColumnJson {
   readonly has_default: boolean;
   readonly generated_expr_string: string;
   readonly generated_stored: boolean;
+  readonly generated_revision?: number;
   readonly type: TypeJson;
   readonly state: number;
   readonly comment: string;
@@ -336,6 +337,7 @@ function encodeColumn(column: ColumnInfo): ColumnJson {
     has_default: given.kind !== 'none',
     generated_expr_string: column.generated?.text ?? '',
     generated_stored: column.generated?.stored ?? false,
+    ...(column.generated?.revision === undefined ? {} : { generated_revision: column.generated.revision }),
     type: given.kind === 'none' && given.dropped === true ? withoutDefault(encodeType(type)) : encodeType(type),
     state: SCHEMA_STATES_BY_CODE.indexOf(column.state),
     comment: column.comment,
@@ -364,7 +366,8 @@ function decodeColumn(json: ColumnJson, isIndexExpression: boolean, vector: Fiel
     state: stateOf(json.state),
   };
   if (json.generated_expr_string === '') return base;
-  const generated = { text: json.generated_expr_string, stored: json.generated_stored };
+  const { generated_expr_string: text, generated_stored: stored, generated_revision: revision } = json;
+  const generated = revision === undefined ? { text, stored } : { text, stored, revision };
   return isIndexExpression ? { ...base, generated, isIndexExpression } : { ...base, generated };
 }
 

@@ -25,6 +25,8 @@ export interface IndexCheckContext {
   readonly zone: TimeZone;
   /** Called between pages. It yields, and throws if the statement was killed. */
   readonly yieldPoint: YieldPoint;
+  /** Corrects the stored values of a row, from which its expected entries are then derived. */
+  readonly recompute?: ((values: Datum[]) => void) | undefined;
 }
 
 export interface IndexCheck {
@@ -133,7 +135,9 @@ export async function forEachRow(
   for (const range of recordRanges(table)) {
     await forEachKvPair(host, range, (key, value) => {
       const handle = codec.handleOf(key);
-      visit(handle, decoder.decode(handle, value, host.zone));
+      const values = decoder.decode(handle, value, host.zone);
+      host.recompute?.(values);
+      visit(handle, values);
     });
   }
 }

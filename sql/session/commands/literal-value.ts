@@ -11,9 +11,8 @@ const NULL_VALUE: TypedValue = { value: null, type: fieldTypes.null() };
 const BIGINT = fieldTypes.bigint();
 const UNSIGNED = fieldTypes.bigint({ unsigned: true });
 
-function decimalValue(text: string, negative: boolean): TypedValue | undefined {
-  const parsed = Decimal.parse(text);
-  if (parsed === undefined) return undefined;
+function decimalValue(text: string, negative: boolean): TypedValue {
+  const parsed = Decimal.parseLiteral(text);
   const value = negative ? parsed.negate() : parsed;
   return { value, type: fieldTypes.decimal(Math.max(parsed.integerDigits + parsed.scale, 1), parsed.scale) };
 }

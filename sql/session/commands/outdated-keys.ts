@@ -17,6 +17,7 @@ import {
 } from '../../../engine/index.ts';
 import { parseExpression, quoteIdentifier } from '../../../parser/index.ts';
 import { partitionFunction } from '../../schema/partition/partition-function.ts';
+import { mayHaveOutdatedValues } from '../../schema/table/function-revision.ts';
 import { CapturingWriter } from '../state/capture.ts';
 import type { Session } from '../state/session.ts';
 import type { MaintenanceMessage } from './maintenance-rows.ts';
@@ -41,18 +42,27 @@ function outdatedIndexes({ columns, indexes }: TableInfo): readonly IndexInfo[] 
   );
 }
 
-/** Returns a warning for each part of the table that ALTER TABLE … FORCE would bring up to date. It reads no rows. */
+/** Returns a warning for each part of the table that is as an earlier version wrote it. It reads no rows. */
 export function rebuildWarnings(table: TableInfo): readonly MaintenanceMessage[] {
   const columns = table.columns.filter((column) => column.isIndexExpression !== true && hasOutdatedOrder(column));
   const isMisplaced = table.partitioning !== undefined && partitionFunction(table).hasLegacyKeys;
-  return [
+  const rebuilds = [
     ...outdatedIndexes(table).map(({ name }) => `Index '${name}' has the key format`),
     ...columns.map(({ name }) => `Column '${name}' has the sort order`),
     ...(isMisplaced ? ['The partitioning has the key format'] : []),
-  ].map((subject) => [
-    'Warning',
-    `${subject} of an earlier version. Table rebuild required: run ALTER TABLE ${quoteIdentifier(table.name)} FORCE.`,
-  ]);
+  ].map(
+    (subject) =>
+      `${subject} of an earlier version. Table rebuild required: run ALTER TABLE ${quoteIdentifier(table.name)} FORCE.`,
+  );
+  return [...rebuilds, ...outdatedValueWarnings(table)].map((text) => ['Warning', text]);
+}
+
+function outdatedValueWarnings({ columns, indexes }: TableInfo): readonly string[] {
+  return columns.filter(mayHaveOutdatedValues).map(({ name, offset, isIndexExpression }) => {
+    const index = indexes.find((each) => each.columns.some(({ columnOffset }) => columnOffset === offset));
+    const subject = isIndexExpression === true ? `Index '${index?.name}'` : `Column '${name}'`;
+    return `${subject} may have values that an earlier version computed differently. Drop it and add it again.`;
+  });
 }
 
 /** Names the rows that are duplicates in an outdated unique index. Only an account that may read them gets their values. */

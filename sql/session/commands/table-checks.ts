@@ -6,6 +6,7 @@
 import { type Key, keyToBytes, Task } from '../../../base/index.ts';
 import {
   type Datum,
+  deriveEvaluation,
   fieldTypes,
   SqlError,
   sqlErrors,
@@ -15,6 +16,7 @@ import {
 } from '../../../engine/index.ts';
 import type { TableName } from '../../../parser/index.ts';
 import { crc64, type Reader } from '../../../tikv-lite/index.ts';
+import { rowBinder } from '../../planning/binder/table-expression.ts';
 import {
   checkIndexes,
   forEachKvPair,
@@ -23,10 +25,14 @@ import {
   type IndexCheckContext,
   type TableCheck,
 } from '../../schema/table/check-indexes.ts';
+import { usesRevisedFunction } from '../../schema/table/function-revision.ts';
 import { RecordChecksum } from '../../schema/table/record-checksum.ts';
+import { tableRules } from '../../schema/table/table-rules.ts';
+import { dependsOnTimeZone } from '../../schema/table/zone-dependence.ts';
 import { SchemaChangedError } from '../../statement/statement-context.ts';
 import { MAX_REPLANS } from '../state/limits.ts';
 import type { Session } from '../state/session.ts';
+import { StatementRun } from '../state/statement-run.ts';
 import type { CommandResult } from './command.ts';
 import {
   type MaintenanceMessage,
@@ -68,11 +74,30 @@ async function withSnapshot<T>(
 
 /* ------------------------------------------------------------------ CHECK TABLE */
 
+/**
+ * Generated columns count as stored, because their values may depend on the writer's settings. Only those whose functions
+ * have changed between versions are computed again.
+ */
+function checkIndexesOf(session: Session, host: IndexCheckContext, table: TableInfo): Promise<TableCheck> {
+  const revised = table.columns.filter(
+    (column) => usesRevisedFunction(column) && !dependsOnTimeZone(table, column.generated?.text ?? ''),
+  );
+  if (revised.length === 0) return checkIndexes(host, table);
+  const { generated } = tableRules(table, rowBinder(session.planner.environmentOf(session.plans.request([]))));
+  const rules = generated.filter(({ offset }) => revised.some((column) => column.offset === offset));
+  const { evaluation } = new StatementRun(session, [], 'insert', true, 0);
+  const quiet = deriveEvaluation(evaluation, { hear: () => undefined });
+  const recompute = (values: Datum[]): void => {
+    for (const { offset, value } of rules) values[offset] = value(values, quiet, 1);
+  };
+  return checkIndexes({ ...host, recompute }, table);
+}
+
 /** Checks one table and returns its result messages. Errors that abort the statement are thrown. */
 export async function checkTable(session: Session, name: TableName): Promise<readonly MaintenanceMessage[]> {
   let check: TableCheck;
   try {
-    check = await withSnapshot(session, [name], (host, [table]) => checkIndexes(host, table as TableInfo));
+    check = await withSnapshot(session, [name], (host, [table]) => checkIndexesOf(session, host, table as TableInfo));
   } catch (error) {
     if (error instanceof SqlError && TABLE_ERRORS.has(error.errno)) return [['Error', error.message], OPERATION_FAILED];
     if (error instanceof SqlError || !(error instanceof RangeError || error instanceof TypeError)) throw error;
@@ -110,7 +135,7 @@ function indexInconsistencyMessage({ rows }: TableCheck, { index, entries, fault
 export function adminCheck(session: Session, names: readonly TableName[]): Promise<void> {
   return withSnapshot(session, names, async (host, tables) => {
     for (const table of tables) {
-      const { indexes } = await checkIndexes(host, table);
+      const { indexes } = await checkIndexesOf(session, host, table);
       for (const { index, faults } of indexes) {
         const [fault] = faults;
         if (fault !== undefined) throw sqlErrors.dataInconsistent(table.name, index, fault);

@@ -17,7 +17,7 @@ export function literalValues(literals: ExtractedLiterals): Datum[] | undefined 
 
 function decode(literals: ExtractedLiterals, slot: number): Datum | undefined {
   const value = literals.value(slot);
-  return literals.kinds[slot] === LITERAL_KIND.decimal ? Decimal.parse(value as string) : value;
+  return literals.kinds[slot] === LITERAL_KIND.decimal ? Decimal.parseLiteral(value as string) : value;
 }
 
 function isPadding({ starts, ends }: ExtractedLiterals, slot: number): boolean {
