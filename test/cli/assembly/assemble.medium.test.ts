@@ -56,7 +56,8 @@ test('the status port of a process shows all its roles', async (context) => {
     const get = (route: string): Promise<Response> => fetch(`http://127.0.0.1:${port}${route}`);
     assert.equal((await get('/health')).status, 200);
     const status = (await (await get('/status')).json()) as object;
-    for (const field of ['members', 'store', 'binlog', 'columnar', 'mutualTls']) assert.ok(field in status, field);
+    for (const field of ['members', 'store', 'binlog', 'columnar', 'mutualTls', 'timeZoneData'])
+      assert.ok(field in status, field);
     const metrics = await (await get('/metrics')).text();
     for (const name of ['shoal_pd_leader', 'shoal_store_leaders', 'shoal_columnar_copies'])
       assert.match(metrics, new RegExp(`^${name} \\d`, 'm'));
