@@ -21,6 +21,7 @@ export const IMPORT_OPTIONS: OptionNames<ImportOptions> = {
   skipFirst: true,
   skipLast: true,
   null: true,
+  nullOutOfRange: true,
   dateOrder: true,
   decimal: true,
   keepSpaces: true,

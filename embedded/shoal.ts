@@ -194,7 +194,7 @@ export class Shoal extends Statements implements AsyncDisposable {
 
   /**
    * Turns a CSV, TSV, JSON, JSON Lines, xlsx or Parquet file into a table, with all of its rows or not at all. Takes the file's path or
-   * its contents.
+   * its contents, or the path of a folder of Parquet files.
    */
   async import(file: string | URL | Uint8Array, options: ImportOptions = {}): Promise<ImportResult> {
     if (runtime === 'browser') throw unavailableInBrowser('db.import()');

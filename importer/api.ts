@@ -30,6 +30,8 @@ export interface ImportOptions {
   readonly skipLast?: number | undefined;
   /** The values that mean NULL. */
   readonly null?: readonly string[] | undefined;
+  /** Stores NULL for a Parquet value that its column cannot hold, such as infinity. */
+  readonly nullOutOfRange?: boolean | undefined;
   readonly dateOrder?: 'dmy' | 'mdy' | 'ymd' | undefined;
   /** The decimal separator. */
   readonly decimal?: 'point' | 'comma' | undefined;

@@ -13,6 +13,7 @@ import { rowsOf } from './formats/detect.ts';
 import { SAMPLE_CHARACTERS } from './limits.ts';
 import {
   type Batches,
+  DEFAULT_NULLS,
   ImportError,
   isFreeText,
   newReadContext,
@@ -25,7 +26,6 @@ import type { TargetTable } from './target.ts';
 type RowFormat = Exclude<ImportFormat, 'parquet'>;
 export type RowImportResult = Omit<ImportResult, 'database' | 'table' | 'format'>;
 
-const DEFAULT_NULLS = ['', '\\N'];
 const CHARACTERS_TO_ESCAPE = /[\\\t\n]/;
 
 class PlanChanged extends Error {}
@@ -72,7 +72,7 @@ class ProfilingPass {
       if (cell === undefined || cell === null) continue;
       const text = textOf(cell);
       this.characters += text.length;
-      // An empty string of JSON is a value, unless the user says otherwise.
+      // An empty string of JSON, or one in the quotes of CSV, is a value, unless the user says otherwise.
       const mayBeNull = isFreeText(cell) || this.#nullMarkers !== DEFAULT_NULLS;
       if (mayBeNull && this.#nullMarkers.includes(text)) cells[at] = null;
       else (this.profiles[at] as ColumnProfile).add(cell, line);
@@ -124,7 +124,10 @@ export class RowImport {
       const isDry = first.reading.settings.dryRun === true;
       const warnings = isDry ? undefined : await this.#loadWithSampleTypes();
       while ((await first.next('analyzing')) !== undefined);
-      const plan = planImportColumns(first.reading, first.profiles, this.#target.existing);
+      // An empty result in JSON names no columns.
+      if (first.profiles.length === 0 && first.rowCount === 0 && first.reading.existing !== undefined)
+        return { rowCount: 0, columns: [], notes: [] };
+      const plan = planImportColumns(first.reading, first.profiles);
       const later = isDry ? [] : (warnings ?? (await this.#reloadWithPlan(plan)));
       const { detected, notes } = first.reading;
       const columns = plan.columns.map(({ name, type }) => ({ name, type }));
@@ -135,7 +138,7 @@ export class RowImport {
   /** Returns undefined while the rows so far are ambiguous or do not fit. */
   #currentPlan(): ImportColumnPlan | undefined {
     try {
-      return planImportColumns(this.#firstPass.reading, this.#firstPass.profiles, this.#target.existing);
+      return planImportColumns(this.#firstPass.reading, this.#firstPass.profiles);
     } catch (error) {
       if (error instanceof ImportError) return undefined;
       throw error;
@@ -172,7 +175,8 @@ export class RowImport {
 
   async #load(plan: ImportColumnPlan, scan: ProfilingPass, sample: (readonly Row[])[]): Promise<readonly string[]> {
     try {
-      return (await this.#target.load(plan.columns, 'text', this.#encodedBatches(plan, scan, sample))).warnings;
+      return (await this.#target.load(plan.columns, { kind: 'text' }, this.#encodedBatches(plan, scan, sample)))
+        .warnings;
     } catch (error) {
       throw await this.#errorWithLineNumber(error);
     }

@@ -5,11 +5,12 @@ import { type ConnectionOptions, createConnection } from 'mysql2/promise';
 import { recoverWith, withCleanup } from '../base/index.ts';
 import type { ImportOptions, ImportResult } from './api.ts';
 import { type ImportSource, importFile } from './index.ts';
+import type { OptionValue } from './reading.ts';
 import type { ImportConnection } from './target.ts';
 
-function describeOption(name: string, value?: string | number | boolean): string {
+function describeOption(name: string, value?: OptionValue): string {
   if (value === undefined) return `the option ${name}`;
-  return `{ ${name}: ${typeof value === 'string' ? `'${value}'` : value} }`;
+  return `{ ${name}: ${typeof value === 'string' ? `'${value}'` : JSON.stringify(value)} }`;
 }
 
 function sourceOf(file: string | URL | Uint8Array): ImportSource {

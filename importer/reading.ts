@@ -16,9 +16,12 @@ export class ImportError extends Error {
   }
 }
 
+/** An object gives the type of one column. */
+export type OptionValue = string | number | boolean | Readonly<Record<string, string>>;
+
 export interface Settings extends ImportOptions {
   /** Spells an option for a message, as a flag or as a property. */
-  option(name: keyof ImportOptions, value?: string | number | boolean): string;
+  option(name: keyof ImportOptions, value?: OptionValue): string;
 }
 
 export interface ImportInputFile {
@@ -27,9 +30,21 @@ export interface ImportInputFile {
   readonly file: RandomAccessFile;
 }
 
+export interface ColumnNameAndType {
+  readonly name: string;
+  readonly type: string;
+}
+
+export interface TableColumn extends ColumnNameAndType {
+  readonly isInvisible: boolean;
+  readonly isGenerated: boolean;
+}
+
 /** One pass over the file. The readers record here what they find. */
 export interface ReadContext extends ImportInputFile {
   readonly settings: Settings;
+  /** The columns of the table, if rows are added to one that exists. */
+  readonly existing: readonly TableColumn[] | undefined;
   readonly notes: Set<string>;
   readonly detected: { -readonly [Key in 'encoding' | 'separator' | 'header' | 'sheet']?: ImportResult[Key] & {} };
   /** The column names, with '' for a column that has none. JSON records add names as they are read. */
@@ -47,6 +62,9 @@ export interface TypedCell {
   readonly text: string;
 }
 
+/** The fields that mean NULL, unless they are quoted or the user names others. */
+export const DEFAULT_NULLS: readonly string[] = ['', '\\N'];
+
 /** A plain string is text whose type must be inferred. */
 export type Cell = string | TypedCell | null;
 
@@ -55,8 +73,8 @@ export interface Row {
   readonly line: number;
   /** Missing cells are NULL. */
   readonly cells: (Cell | undefined)[];
-  /** The row has a quoted field, so it is not a blank line even if its fields are empty. */
-  readonly hasQuotes?: boolean;
+  /** Whether each field of a CSV row is quoted. It is undefined if the row has no quote character. */
+  readonly quoted?: readonly boolean[] | undefined;
 }
 
 export type Batches = AsyncGenerator<readonly Row[], void>;
@@ -84,6 +102,16 @@ export function countLines(text: string, from = 0, to = text.length, lineEnd = '
   return count;
 }
 
-export function newReadContext({ name, file }: ImportInputFile, settings: Settings): ReadContext {
-  return { name, file, settings, notes: new Set(), detected: {}, names: [], share: 0 };
+export function findColumnByName<Column extends { readonly name: string }>(
+  columns: readonly Column[],
+  name: string,
+): Column | undefined {
+  return columns.find((column) => column.name.toLowerCase() === name.toLowerCase());
+}
+
+export function newReadContext(
+  { name, file, existing }: ImportInputFile & Partial<Pick<ReadContext, 'existing'>>,
+  settings: Settings,
+): ReadContext {
+  return { name, file, settings, existing, notes: new Set(), detected: {}, names: [], share: 0 };
 }

@@ -4,9 +4,16 @@ import { Readable } from 'node:stream';
 import type { Connection, ResultSetHeader } from 'mysql2/promise';
 import { withCleanup } from '../base/index.ts';
 import { quoteIdentifier, quoteQualified, quoteString, STREAM_END_MARKER } from '../parser/index.ts';
-import type { ColumnNameAndType, PlannedColumn, TableColumn } from './columns/plan.ts';
+import type { PlannedColumn } from './columns/plan.ts';
 import { CHUNK_BYTES } from './limits.ts';
-import { ImportError, type Settings } from './reading.ts';
+import {
+  type ColumnNameAndType,
+  findColumnByName,
+  ImportError,
+  quoteForMessage,
+  type Settings,
+  type TableColumn,
+} from './reading.ts';
 
 /** A connection that the import has to itself. It returns rows as arrays of Buffers. */
 export interface ImportConnection {
@@ -24,12 +31,17 @@ export interface LoadResult {
 
 type LoadedColumn = ColumnNameAndType & Partial<Pick<PlannedColumn, 'conversion'>>;
 
+/** `text` is LOAD DATA's default format. `files` are the paths and sizes of a folder's files, in the order in which they are sent. */
+type LoadFormat =
+  | { readonly kind: 'text' }
+  | { readonly kind: 'parquet'; readonly files: readonly (readonly [string, number])[] | undefined };
+
 /** The library's default database. It is created if no other is selected. */
 const DEFAULT_DATABASE = 'test';
 const MAX_WARNINGS = 100;
 const QUERY_INTERRUPTED = 1317;
-/** Whatever the server's defaults are, a value that does not fit is an error, and an id of 0 stays 0. */
-const SESSION_SETTINGS = `sql_mode = 'STRICT_ALL_TABLES,NO_ZERO_DATE,NO_ZERO_IN_DATE,ERROR_FOR_DIVISION_BY_ZERO,NO_AUTO_VALUE_ON_ZERO',
+/** Whatever the server's defaults are, a value that does not fit is an error, and an id of 0 and a zero date stay as they are. */
+const SESSION_SETTINGS = `sql_mode = 'STRICT_ALL_TABLES,ERROR_FOR_DIVISION_BY_ZERO,NO_AUTO_VALUE_ON_ZERO',
   autocommit = 1, sql_select_limit = 18446744073709551615, net_read_timeout = 3600`;
 const TEXT_IMPORT_OPTIONS = [
   "character_set = 'utf8mb4'",
@@ -83,20 +95,21 @@ export class TargetTable {
       throw new ImportError(`the table ${database}.${table} already exists; ${remedy}`);
     }
     const existing = appends
-      ? columns.map(([name = '', type = '', extra = '']) => ({ name, type, isInvisible: extra.includes('INVISIBLE') }))
+      ? columns.map(([name = '', type = '', extra = '']) => ({
+          name,
+          type,
+          isInvisible: extra.includes('INVISIBLE'),
+          isGenerated: /(VIRTUAL|STORED) GENERATED/.test(extra),
+        }))
       : undefined;
     return new TargetTable(connection, settings, { database, table, existing, createsDatabase: schemas.length === 0 });
   }
 
   /**
-   * Loads the data in one statement, which also creates the table. `text` is LOAD DATA's default format. If `data` throws, the
-   * statement fails on the server, and the error is rethrown.
+   * Loads the data in one statement, which also creates the table. If `data` throws, the statement fails
+   * on the server, and the error is rethrown.
    */
-  async load(
-    columns: readonly LoadedColumn[],
-    format: 'text' | 'parquet',
-    data: AsyncIterable<Buffer>,
-  ): Promise<LoadResult> {
+  async load(columns: readonly LoadedColumn[], format: LoadFormat, data: AsyncIterable<Buffer>): Promise<LoadResult> {
     const { driver, encode } = this.#connection;
     const { signal } = this.#settings;
     if (this.#createsDatabase)
@@ -131,6 +144,10 @@ export class TargetTable {
       await cancellation;
     }
     const warnings = await this.#warnings(result.warningStatus);
+    for (const { name } of columns.filter((column) => this.#isGenerated(column)))
+      warnings.push(
+        `Column ${quoteForMessage(name)} is generated, so its values were computed and not taken from the file.`,
+      );
     if (cancellation !== undefined) warnings.push(`The import could not be cancelled: ${await cancellation}.`);
     return { rowCount: result.affectedRows, warnings };
   }
@@ -157,19 +174,28 @@ export class TargetTable {
     return [...distinct.values(), ...(count > distinct.size ? [`The server gave ${count} warnings in all.`] : [])];
   }
 
-  #buildLoadStatement(columns: readonly LoadedColumn[], format: 'text' | 'parquet'): string {
-    const fields = columns.map(({ name, conversion }, at) =>
-      conversion === 'hex' ? `@hex${at}` : quoteIdentifier(name),
+  #isGenerated({ name }: LoadedColumn): boolean {
+    return findColumnByName(this.existing ?? [], name)?.isGenerated === true;
+  }
+
+  #buildLoadStatement(columns: readonly LoadedColumn[], format: LoadFormat): string {
+    const fields = columns.map((column, at) =>
+      column.conversion === 'hex' || this.#isGenerated(column) ? `@field${at}` : quoteIdentifier(column.name),
     );
-    const assignments = columns.flatMap(({ name, conversion }, at) =>
-      conversion === 'hex' ? [`${quoteIdentifier(name)} = UNHEX(@hex${at})`] : [],
+    const assignments = columns.flatMap((column, at) =>
+      column.conversion === 'hex' && !this.#isGenerated(column)
+        ? [`${quoteIdentifier(column.name)} = UNHEX(@field${at})`]
+        : [],
     );
-    const options = format === 'text' ? [...TEXT_IMPORT_OPTIONS] : [];
+    const options = format.kind === 'text' ? [...TEXT_IMPORT_OPTIONS] : [];
+    if (format.kind === 'parquet' && format.files !== undefined)
+      options.push(`stream_files = ${quoteString(JSON.stringify(format.files))}`);
+    if (this.#settings.nullOutOfRange === true) options.push('null_out_of_range');
     if (this.existing === undefined) options.push(`create_table = ${quoteString(this.#columnDefinitionsSql(columns))}`);
     const clause = (word: string, items: readonly string[]): string =>
       items.length === 0 ? '' : `${word} ${items.join(', ')}`;
     return `IMPORT INTO ${quoteQualified(this.database, this.table)} (${fields.join(', ')}) ${clause('SET', assignments)}
-      FROM STREAM FORMAT '${format === 'text' ? 'csv' : 'parquet'}' ${clause('WITH', options)}`;
+      FROM STREAM FORMAT '${format.kind === 'text' ? 'csv' : 'parquet'}' ${clause('WITH', options)}`;
   }
 
   #columnDefinitionsSql(columns: readonly ColumnNameAndType[]): string {

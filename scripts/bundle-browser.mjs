@@ -26,7 +26,7 @@ const ABSENT_MODULES = new Map([
   ['apache-arrow', 'Arrow'],
   ['classic-level', 'A data directory'],
   ['hyparquet-writer', 'Parquet'],
-  ['../../execution/files/parquet/parquet-source.ts', 'Parquet'],
+  ['../../execution/files/parquet/index.ts', 'Parquet'],
   ['selfsigned', 'TLS'],
 ]);
 

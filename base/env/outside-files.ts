@@ -48,6 +48,8 @@ export interface OutsideFiles {
   /** Resolves all symbolic links in a path. */
   realPath(path: string): Promise<string>;
   describe(path: string): Promise<ExternalFileInfo>;
+  /** Returns the names in a directory, or undefined if the path is something else. */
+  list(path: string): Promise<readonly string[] | undefined>;
   /** Refuses a symbolic link as the last path component, so that one cannot be swapped in after `realPath`. */
   open(path: string): Promise<SourceFile>;
   /** Like `open`, but for random access to a regular file. */

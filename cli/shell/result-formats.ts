@@ -23,7 +23,7 @@ export interface ResultFormatter {
 type FormatterFactory = (columns: readonly Column[], options: FormatOptions) => ResultFormatter;
 
 /** A format with one line for each row, after a header that even an empty result has. */
-function lineFormatter(header: string, lineOf: (row: TextRow) => string): ResultFormatter {
+export function lineFormatter(header: string, lineOf: (row: TextRow) => string): ResultFormatter {
   let pending = header;
   const start = (): string => {
     const text = pending;

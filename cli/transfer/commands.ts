@@ -42,7 +42,7 @@ export function addImportCommand(program: Command): void {
   const command = program
     .command('import')
     .description('turn a CSV, TSV, JSON, JSON Lines, xlsx or Parquet file into a table')
-    .argument('<file>', 'the file, or - for standard input')
+    .argument('<file>', 'the file, a folder of Parquet files, or - for standard input')
     .option('-D, --database <name>', 'the database (default: test, which is created if needed)')
     .option('--table <name>', "the table (default: the file's name)")
     .option('--append', 'add the rows to an existing table')
@@ -59,6 +59,7 @@ export function addImportCommand(program: Command): void {
     .option('--skip-first <rows>', 'the number of rows to leave out below the header', parseCount)
     .option('--skip-last <rows>', 'the number of rows to leave out at the end', parseCount)
     .option('--null <text>', 'a value that means NULL; repeatable', addValue)
+    .option('--null-out-of-range', 'Parquet: store NULL for a value that its column cannot hold, such as infinity')
     .option('--date-order <order>', 'dmy, mdy or ymd')
     .option('--decimal <separator>', 'point or comma')
     .option('--keep-spaces', 'keep the spaces around unquoted fields')
@@ -87,6 +88,7 @@ export function addExportCommand(program: Command): void {
       '--spreadsheet',
       "CSV: put ' before text that looks like a formula, number or date, and start with a byte-order mark",
     )
+    .option('--allow-formulas', 'CSV: write text that a spreadsheet would run as a formula unchanged')
     .option('--null <text>', 'CSV: the text for NULL (default: an empty field)')
     .option('--no-header', 'CSV: leave out the column names');
   withLoginFlags(command)

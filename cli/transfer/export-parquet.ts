@@ -73,10 +73,10 @@ function readerOf(field: FieldPacket): readonly [FieldType, (value: Buffer) => D
   }
 }
 
-export function parquetEncoder(fields: readonly FieldPacket[], warn: (message: string) => void): Encoder {
+export function parquetEncoder(fields: readonly FieldPacket[]): Encoder {
   const readers = fields.map(readerOf);
   const columns = fields.map(({ name }, at) => ({ name, type: readers[at]![0] }));
-  const output = new ParquetOutput(writing, columns, UTC, `Shoal ${version}`, ({ message }) => warn(message));
+  const output = new ParquetOutput(writing, columns, UTC, `Shoal ${version}`);
   return {
     rows: (rows) =>
       output.encodeBatch({

@@ -15,6 +15,7 @@ const FLOAT_TYPE = 4;
 const TIMESTAMP_TYPE = 7;
 /** This many digits identify every single-precision number. */
 const MAX_FLOAT_DIGITS = 9;
+const MAX_FLOAT = (2 - 2 ** -23) * 2 ** 127;
 
 interface Selection {
   readonly sql: string;
@@ -22,13 +23,13 @@ interface Selection {
   readonly fields?: readonly FieldPacket[];
 }
 
-/** For Parquet, the query returns TIMESTAMP values in UTC. */
+/** For Parquet, the query returns TIMESTAMP values in UTC. Otherwise, it does so only for those that a local time would misstate. */
 export async function selectionOf(
   driver: Connection,
   source: string,
   { database, isParquet }: { readonly database: string; readonly isParquet: boolean },
 ): Promise<Selection> {
-  if (QUERY.test(source)) return isParquet ? parquetQuery(driver, source) : { sql: source };
+  if (QUERY.test(source)) return convertedQuery(driver, source, isParquet);
   const dot = source.indexOf('.');
   const table = (dot < 0 ? [database, source] : [source.slice(0, dot), source.slice(dot + 1)])
     .map(quoteIdentifier)
@@ -41,10 +42,10 @@ export async function selectionOf(
   return { sql: `SELECT ${selectList(names, fields, isParquet)} FROM ${table}`, fields };
 }
 
-async function parquetQuery(driver: Connection, query: string): Promise<Selection> {
+async function convertedQuery(driver: Connection, query: string, isParquet: boolean): Promise<Selection> {
   if (/^\s*show/i.test(query)) {
     // SHOW cannot be a derived table.
-    await driver.query("SET time_zone = '+00:00'");
+    if (isParquet) await driver.query("SET time_zone = '+00:00'");
     return { sql: query };
   }
   const prepared = await driver.prepare(encodeStatement(query));
@@ -55,19 +56,22 @@ async function parquetQuery(driver: Connection, query: string): Promise<Selectio
   const names = fields.map((_, at) => `c${at}`);
   // The outer query only projects, so it keeps the order of the rows.
   return {
-    sql: `SELECT ${selectList(names, fields, true)} FROM (${query.trimEnd().replace(/;$/, '')}\n) AS exported (${names.join(', ')})`,
+    sql: `SELECT ${selectList(names, fields, isParquet)} FROM (${query.trimEnd().replace(/;$/, '')}\n) AS exported (${names.join(', ')})`,
     fields,
   };
 }
 
 function selectList(names: readonly string[], fields: readonly FieldPacket[], inUtc: boolean): string {
   const items = names.map((name, at) => {
-    const type = fields[at]?.columnType;
-    if (type === FLOAT_TYPE) return `${name} + 0e0`;
-    // The cast gives NULL for a zero date, which must reach the encoder to be reported.
-    return type === TIMESTAMP_TYPE && inUtc
-      ? `COALESCE(CAST(${name} AT TIME ZONE '+00:00' AS DATETIME(6)), CONCAT(${name}))`
-      : name;
+    const { columnType, decimals } = fields[at] as FieldPacket;
+    if (columnType === FLOAT_TYPE) return `${name} * 1e0`;
+    if (columnType !== TIMESTAMP_TYPE) return name;
+    const local = `CONCAT(${name})`;
+    const utc = `CAST(${name} AT TIME ZONE '+00:00' AS DATETIME(${Math.min(decimals, 6)}))`;
+    // The cast gives NULL for a zero date, which must reach the encoder.
+    if (inUtc) return `COALESCE(${utc}, ${local})`;
+    return `CASE WHEN UNIX_TIMESTAMP(${name}) = 0 THEN ${local}
+      WHEN UNIX_TIMESTAMP(${name}) <> UNIX_TIMESTAMP(${local}) THEN CONCAT(${utc}, '+00:00') ELSE ${local} END`;
   });
   return items.join(', ');
 }
@@ -75,6 +79,8 @@ function selectList(names: readonly string[], fields: readonly FieldPacket[], in
 /** Returns the fewest digits that identify a single-precision number. */
 function shortestFloatText(value: Buffer): Buffer {
   const exact = Number(value.toString());
+  // The server refuses the shortest text of the largest FLOAT, which is above it.
+  if (exact === 0 || Math.abs(exact) === MAX_FLOAT) return value;
   let digits = 1;
   while (digits < MAX_FLOAT_DIGITS && Math.fround(Number(exact.toPrecision(digits))) !== exact) digits++;
   return Buffer.from(String(Number(exact.toPrecision(digits))));

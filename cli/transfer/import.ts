@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { formatCount, reportIfBug } from '../../base/index.ts';
 import type { ImportOptions, ImportProgress, ImportResult } from '../../importer/api.ts';
-import { type ImportSource, importFile, OPTION_NAMES } from '../../importer/index.ts';
+import { type ImportSource, importFile, OPTION_NAMES, type OptionValue } from '../../importer/index.ts';
 import { Progress, progressBar } from '../progress.ts';
 import { encodeStatement, logIn } from '../shell/log-in.ts';
 import type { LoginFlags } from '../shell/login-flags.ts';
@@ -18,8 +18,12 @@ export interface ImportFlags extends LoginFlags, ImportOptions {
   readonly json?: boolean;
 }
 
-function flagOf(name: keyof ImportOptions, value?: string | number | boolean): string {
+function flagOf(name: keyof ImportOptions, value?: OptionValue): string {
   const flag = name === 'types' ? 'type' : name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
+  if (typeof value === 'object') {
+    const word = Object.entries(value).flat().join('=');
+    return `--${flag} ${/^[\w=]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`}`;
+  }
   if (value === false) return `--no-${flag}`;
   return value === undefined || value === true ? `--${flag}` : `--${flag} ${value}`;
 }
@@ -51,7 +55,7 @@ function formatImportSummary(result: ImportResult, isDry: boolean): string {
     separator && `separator ${JSON.stringify(separator)}`,
     header === undefined ? undefined : header ? 'with a header' : 'without a header',
   ];
-  const width = Math.max(...columns.map(({ type }) => type.length));
+  const width = Math.max(0, ...columns.map(({ type }) => type.length));
   return [
     `Format: ${details.filter((detail) => detail !== undefined).join(', ')}`,
     ...columns.map(({ name, type }) => `  ${type.padEnd(width)}  ${name}`),

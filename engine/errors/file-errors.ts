@@ -38,6 +38,18 @@ export const fileErrors = {
   textFileNotReadable: (path: string) =>
     generalError(1085, `The file '${path}' must be in the database directory or be readable by all`),
   fileExists: (path: string) => generalError(1086, `File '${path}' already exists`),
+  parquetValueOutOfRange: (value: string, field: string, row: number, file: string) =>
+    new SqlError(
+      1264,
+      '22003',
+      `Out of range value '${value}' for Parquet field '${field}' at row ${row} of file '${file}'; use a text column, or store NULL with IMPORT INTO ... WITH null_out_of_range or LOAD DATA ... IGNORE`,
+    ),
+  dateNotForParquet: (value: string, column: string, row: number) =>
+    new SqlError(
+      1292,
+      '22007',
+      `Parquet cannot hold the date '${value}' of column '${column}' at row ${row}; export a query that casts the column to CHAR, or use CSV`,
+    ),
   loadFromFixedSizeRowsToVar: () => generalError(1409, "Can't load value from file with fixed size rows to variable"),
   ambiguousFieldTerminator: () =>
     generalError(

@@ -1,8 +1,16 @@
 /** Chooses the type of one column and the conversion of its values. No conversion changes a value. */
 
 import { defined } from '../../base/index.ts';
-import { type Cell, ImportError, isFreeText, quoteForMessage, type Settings, textOf } from '../reading.ts';
-import { type DateOrder, ISO, parseDateTime } from './dates.ts';
+import {
+  type Cell,
+  DEFAULT_NULLS,
+  ImportError,
+  isFreeText,
+  quoteForMessage,
+  type Settings,
+  textOf,
+} from '../reading.ts';
+import { type DateOrder, ISO, parseDateTime, ZERO_DATE } from './dates.ts';
 import { type DecimalMark, numberText, parseNumber } from './numbers.ts';
 import {
   CANDIDATE_TYPE_BITS,
@@ -13,7 +21,8 @@ import {
   PLAIN_NUMBER,
 } from './profile.ts';
 
-export type Conversion = 'text' | 'json' | 'hex' | 'boolean' | 'time' | DecimalMark | DateOrder;
+/** `literal` is text for a type that has no empty string, such as YEAR. */
+export type Conversion = 'text' | 'literal' | 'json' | 'hex' | 'boolean' | 'time' | DecimalMark | DateOrder;
 
 export interface ColumnType {
   readonly type: string;
@@ -24,7 +33,7 @@ export interface ColumnType {
 export interface ColumnContext {
   readonly settings: Settings;
   readonly notes: string[];
-  /** The profiles of all columns. */
+  /** The profiles of the columns that may show how the file writes numbers and dates. */
   readonly profiles: readonly ColumnProfile[];
   readonly isCommaSeparated: boolean;
   readonly isJson: boolean;
@@ -38,6 +47,11 @@ const TEXT_CHARACTERS = Math.floor(65_535 / 3);
 /** FLOAT(p) with more bits than this is DOUBLE. */
 const MAX_FLOAT_PRECISION_BITS = 24;
 const BINARY_TYPE = /^(bit|(var)?binary|\w*blob|geom\w+|(multi)?(point|linestring|polygon))$/;
+
+/** Returns whether a declared type takes values as they are written. */
+export function isTextType(type: string | undefined): boolean {
+  return /^\s*(\w*(char|text|binary|blob)|enum|set|json)/i.test(type ?? '');
+}
 
 export function describeExample({ line, text }: ExampleCell): string {
   return `${quoteForMessage(text)} on line ${line}`;
@@ -89,7 +103,7 @@ function dateOrderOf(name: string, profile: ColumnProfile, context: ColumnContex
 }
 
 function textType(name: string, profile: ColumnProfile, { settings, notes, allowsVarchar }: ColumnContext): ColumnType {
-  const { misfit, code, merged, shortYear, inexactJson, statedText } = profile.examples;
+  const { misfit, code, merged, shortYear, inexactJson, statedText, zeroDate } = profile.examples;
   const explain = (reason: string): unknown => notes.push(`Column ${quoteForMessage(name)} is text ${reason}.`);
   if (profile.hasJson && inexactJson !== undefined)
     explain(`because the JSON type would round ${describeExample(inexactJson)}`);
@@ -113,6 +127,10 @@ function textType(name: string, profile: ColumnProfile, { settings, notes, allow
     explain(
       `because the workbook stores values such as ${describeExample(statedText)} as text. To convert them, use ${settings.option('types')}`,
     );
+  else if (misfit === undefined && zeroDate !== undefined)
+    explain(
+      `because ${describeExample(zeroDate)} is no date of the calendar. If it stands for a missing value, use ${settings.option('null')}`,
+    );
   const { longest } = profile;
   const type =
     longest <= VARCHAR_CHARACTERS && allowsVarchar
@@ -124,7 +142,11 @@ function textType(name: string, profile: ColumnProfile, { settings, notes, allow
 }
 
 export function isText({ fits, count, examples }: ColumnProfile): boolean {
-  return fits === 0 || count === 0 || (examples.code ?? examples.merged ?? examples.statedText) !== undefined;
+  return (
+    fits === 0 ||
+    count === 0 ||
+    (examples.code ?? examples.merged ?? examples.statedText ?? examples.zeroDate) !== undefined
+  );
 }
 
 /**
@@ -203,7 +225,7 @@ export function declaredType(name: string, type: string, profile: ColumnProfile,
   }
   if (BINARY_TYPE.test(base)) note(examples.hex, 'were stored as characters, like the values that are not hexadecimal');
   if (base === 'json') note(examples.inexactJson, 'may have been rounded');
-  if (base === 'json') return { type, conversion: context.isJson ? 'json' : 'text' };
+  if (base === 'json') return { type, conversion: context.isJson ? 'json' : 'literal' };
   if (/^((tiny|small|medium|big)?int(eger)?|bool(ean)?|dec(imal)?|numeric|float|double|real)$/.test(base)) {
     if (fits === CANDIDATE_TYPE_BITS.boolean) return { type, conversion: 'boolean' };
     require(NUMBER_TYPE_MASK);
@@ -225,10 +247,12 @@ export function declaredType(name: string, type: string, profile: ColumnProfile,
     require(base === 'time' ? CANDIDATE_TYPE_BITS.time : DATE);
     if (base === 'date' && examples.timeOfDay !== undefined) refuse(examples.timeOfDay, 'would lose the time of');
     if (profile.decimals > Number(first)) refuse(examples.finest, 'would round');
+    note(examples.zeroDate, 'were stored although they are no dates of the calendar');
     return { type, conversion: base === 'time' ? 'time' : dateOrderOf(name, profile, context) };
   }
   if (base === 'bit' && count > 0) refuse(undefined, 'cannot be filled from text, so it cannot hold');
-  return { type, conversion: 'text' };
+  const hasNoEmptyString = /^(year|vector)$/.test(base) || (BINARY_TYPE.test(base) && !isTextType(base));
+  return { type, conversion: hasNoEmptyString ? 'literal' : 'text' };
 }
 
 /** Returns the function that gives the text of a value in MySQL's notation, or null for a missing value. */
@@ -238,7 +262,10 @@ export function cellConverter(
   settings: Settings,
 ): (cell: NonNullable<Cell>) => string | null {
   if (conversion === 'text') return textOf;
-  if (conversion === 'hex') return (cell) => textOf(cell).slice('0x'.length);
+  if (conversion === 'literal' || conversion === 'hex') {
+    const start = conversion === 'hex' ? '0x'.length : 0;
+    return (cell) => (DEFAULT_NULLS.includes(textOf(cell)) ? null : textOf(cell).slice(start));
+  }
   if (conversion === 'json')
     return (cell) => (typeof cell !== 'string' && cell.kind === 'string' ? JSON.stringify(cell.text) : textOf(cell));
   return (cell) => {
@@ -250,7 +277,7 @@ export function cellConverter(
       if (!isFreeText(cell) || (conversion === 'point' && PLAIN_NUMBER.test(text))) return text;
       return numberText(defined(parseNumber(text, conversion), 'the profile has seen every number'));
     }
-    if (ISO.test(text)) return text;
+    if (ISO.test(text) || ZERO_DATE.test(text)) return text;
     return defined(parseDateTime(text, conversion, settings.dateOrder !== undefined), 'the profile has seen every date')
       .text;
   };

@@ -19,6 +19,9 @@ const MAX_FRACTION_DIGITS = 6;
 const MONTHS = 'january february march april may june july august september october november december'.split(' ');
 /** The forms that are already MySQL's notation. */
 export const ISO = /^\d{4}-\d\d-\d\d(?: (?:[01]\d|2[0-3]):[0-5]\d:[0-5]\d)?$/;
+/** MySQL's dates with a year, month or day of zero. */
+export const ZERO_DATE =
+  /^(?=0000|.{5}00|.{8}00)\d{4}-(?:0\d|1[0-2])-(?:[0-2]\d|3[01])(?: ((?:[01]\d|2[0-3]):[0-5]\d:[0-5]\d)(?:\.(\d{1,6}))?)?$/;
 const NUMERIC_DATE_PATTERN = /^(\d{1,4})([-/.])(\d{1,2})\2(\d{1,4})(.*)$/;
 const DAY_THEN_MONTH_NAME = /^(\d{1,2})\.?[ -]([a-z]{3,9})\.?[ -](\d{4})(.*)$/i;
 const MONTH_NAME_THEN_DAY = /^([a-z]{3,9})\.? (\d{1,2}),? (\d{4})(.*)$/i;
@@ -26,7 +29,7 @@ const TIME_OF_DAY_PATTERN =
   /^(?:T|,? )(\d{1,2}):([0-5]\d)(?::([0-5]\d)(?:[.,](\d{1,9}))?)?(?:\s?([ap])m)? ?(Z|UTC|[+-](?:0\d|1[0-4])(?::?[0-5]\d)?)?$/i;
 /** A time needs its seconds, because 12:30 may also be minutes and seconds, or a score. */
 const TIME = /^-?(\d{1,3}):[0-5]\d:[0-5]\d(?:\.(\d{1,6}))?$/;
-const MAX_TIME_HOURS = 837;
+const MAX_TIME_HOURS = 838;
 
 function isDate(year: number, month: number, day: number): boolean {
   if (year < 1 || month < 1 || month > 12 || day < 1) return false;
@@ -107,5 +110,7 @@ function offsetOf(zone: string): string {
 /** Returns the decimals of a time's seconds, or undefined if the text is no time. */
 export function timeDecimals(text: string): number | undefined {
   const match = TIME.exec(text);
-  return match === null || Number(match[1]) > MAX_TIME_HOURS ? undefined : (match[2] ?? '').replace(/0+$/, '').length;
+  if (match === null || Number(match[1]) > MAX_TIME_HOURS) return undefined;
+  const decimals = (match[2] ?? '').replace(/0+$/, '').length;
+  return decimals > 0 && text.includes(`${MAX_TIME_HOURS}:59:59`) ? undefined : decimals;
 }

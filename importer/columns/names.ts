@@ -1,6 +1,6 @@
 /** Derives valid table and column names from a file. */
 
-import { ImportError, quoteForMessage, type ReadContext } from '../reading.ts';
+import { findColumnByName, ImportError, quoteForMessage, type ReadContext } from '../reading.ts';
 
 const MAX_NAME_CHARACTERS = 64;
 
@@ -21,16 +21,20 @@ export function tableNameOf(stem: string, { settings }: Pick<ReadContext, 'setti
   return name;
 }
 
-/** Returns distinct column names. A column without a name is called after its position. */
-export function columnNames(written: readonly string[], notes: string[]): readonly string[] {
+/** Returns distinct column names. A column without a name is called after its position. The name of an `existing` column stays as it is. */
+export function columnNames(
+  written: readonly string[],
+  notes: string[],
+  existing: ReadContext['existing'] = [],
+): readonly string[] {
   const taken = new Set<string>();
   return written.map((text, at) => {
-    const base = validName(text) || `column_${at + 1}`;
+    const base = findColumnByName(existing, text) === undefined ? validName(text) || `column_${at + 1}` : text;
     let name = base;
     for (let count = 2; taken.has(name.toLowerCase()); count++)
       name = `${validName(base, MAX_NAME_CHARACTERS - 5)}_${count}`;
     taken.add(name.toLowerCase());
-    if (text.trim() !== '' && name !== text.trim().normalize())
+    if (text.trim() !== '' && name !== text && name !== text.trim().normalize())
       notes.push(`The column ${quoteForMessage(text)} is called ${quoteForMessage(name)}.`);
     return name;
   });

@@ -1,21 +1,20 @@
 /** Derives the columns of the import from the profiles of the file's columns. */
 
-import { ImportError, quoteForMessage, type ReadContext, type Settings } from '../reading.ts';
-import { type ColumnType, declaredType, describeExample, inferredType, isText } from './column-type.ts';
+import {
+  type ColumnNameAndType,
+  findColumnByName,
+  ImportError,
+  quoteForMessage,
+  type ReadContext,
+  type Settings,
+  type TableColumn,
+} from '../reading.ts';
+import { type ColumnType, declaredType, describeExample, inferredType, isText, isTextType } from './column-type.ts';
 import { columnNames } from './names.ts';
 import type { ColumnProfile } from './profile.ts';
 
 /** This many columns of VARCHAR(255) leave room for others in MySQL's row size of 65,535 bytes. */
 const MAX_VARCHAR_COLUMNS = 50;
-
-export interface ColumnNameAndType {
-  readonly name: string;
-  readonly type: string;
-}
-
-export interface TableColumn extends ColumnNameAndType {
-  readonly isInvisible: boolean;
-}
 
 export interface PlannedColumn extends ColumnType, ColumnNameAndType {
   /** The position of its cells in a row. */
@@ -25,13 +24,6 @@ export interface PlannedColumn extends ColumnType, ColumnNameAndType {
 export interface ImportColumnPlan {
   readonly columns: readonly PlannedColumn[];
   readonly notes: readonly string[];
-}
-
-function findColumnByName<Column extends { readonly name: string }>(
-  columns: readonly Column[],
-  name: string,
-): Column | undefined {
-  return columns.find((column) => column.name.toLowerCase() === name.toLowerCase());
 }
 
 /**
@@ -71,13 +63,9 @@ function namesByPosition(existing: readonly TableColumn[], count: number, notes:
   return columns.slice(0, count).map(({ name }) => name);
 }
 
-/** `existing` holds the columns of the table that the rows are added to. Throws if the file is ambiguous or does not fit. */
-export function planImportColumns(
-  reading: ReadContext,
-  profiles: readonly ColumnProfile[],
-  existing: readonly TableColumn[] | undefined,
-): ImportColumnPlan {
-  const { settings, detected } = reading;
+/** Throws if the file is ambiguous or does not fit. */
+export function planImportColumns(reading: ReadContext, profiles: readonly ColumnProfile[]): ImportColumnPlan {
+  const { settings, detected, existing } = reading;
   const notes: string[] = [];
   const isPositional = existing !== undefined && detected.header === false;
   // A column with neither a name nor values comes from a trailing separator, or from a margin of the sheet.
@@ -98,33 +86,27 @@ export function planImportColumns(
   const written = isPositional
     ? namesByPosition(existing, positions.length, notes)
     : positions.map((position) => reading.names[position] ?? '');
+  const declared = declaredColumns(columnNames(written, notes, existing), existing, settings);
   const context = {
     settings,
     notes,
-    profiles,
+    profiles: profiles.filter((_, position) => !isTextType(declared[positions.indexOf(position)]?.type)),
     isCommaSeparated: detected.separator?.startsWith(',') === true,
     isJson: detected.header === undefined,
     allowsVarchar: profiles.filter(isText).length <= MAX_VARCHAR_COLUMNS,
   };
-  const columns = declaredColumns(columnNames(written, notes), existing, settings).map(
-    ({ name, type }, at): PlannedColumn => {
-      const position = positions[at] as number;
-      const profile = profiles[position] as ColumnProfile;
-      const chosen =
-        type === undefined ? inferredType(name, profile, context) : declaredType(name, type, profile, context);
-      const { missing } = profile.examples;
-      if (
-        missing !== undefined &&
-        missing.text !== '' &&
-        chosen.conversion !== 'text' &&
-        chosen.conversion !== 'json'
-      ) {
-        notes.push(
-          `In column ${quoteForMessage(name)}, values such as ${describeExample(missing)} became NULL. To say which values do, use ${settings.option('null')}.`,
-        );
-      }
-      return { name, position, ...chosen };
-    },
-  );
+  const columns = declared.map(({ name, type }, at): PlannedColumn => {
+    const position = positions[at] as number;
+    const profile = profiles[position] as ColumnProfile;
+    const chosen =
+      type === undefined ? inferredType(name, profile, context) : declaredType(name, type, profile, context);
+    const { missing } = profile.examples;
+    if (missing !== undefined && !['text', 'json', 'literal'].includes(chosen.conversion)) {
+      notes.push(
+        `In column ${quoteForMessage(name)}, values such as ${describeExample(missing)} became NULL. To say which values do, use ${settings.option('null')}.`,
+      );
+    }
+    return { name, position, ...chosen };
+  });
   return { columns, notes };
 }

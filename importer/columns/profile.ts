@@ -3,8 +3,8 @@
  * and a column for which none is left is text.
  */
 
-import { type Cell, isFreeText, type Settings, type TypedCell, textOf } from '../reading.ts';
-import { type DateOrder, dependsOnDateOrder, parseDateTime, timeDecimals } from './dates.ts';
+import { type Cell, DEFAULT_NULLS, isFreeText, type Settings, type TypedCell, textOf } from '../reading.ts';
+import { type DateOrder, dependsOnDateOrder, parseDateTime, timeDecimals, ZERO_DATE } from './dates.ts';
 import {
   type DecimalMark,
   type FloatType,
@@ -23,7 +23,7 @@ const ALL_TYPES_MASK = CANDIDATE_TYPE_BITS.boolean | NUMBER_TYPE_MASK | DATE | C
 
 /** A text column is examined for this many values, to tell whether it is mostly numbers or dates. */
 const TEXT_SAMPLE_VALUES = 1000;
-const MISSING_VALUE_PATTERN = /^(null|na|n\/a|#n\/a|nan)$/i;
+const MISSING_VALUE_PATTERN = /^(null|na|n\/a|#n\/a|nan|\\N)$/i;
 const INTEGER = /^-?[1-9]\d*$|^0$/;
 export const PLAIN_NUMBER = /^-?(?:0|[1-9]\d*)(?:\.\d+)?$/;
 /** A number whose notation carries information, as in a postal code or a phone number. */
@@ -52,6 +52,7 @@ export interface ExampleCell {
 /** Returns whether a cell looks like data rather than like a column name. */
 export function looksLikeValue(cell: Cell | undefined): boolean {
   const text = textOf(cell);
+  if (DEFAULT_NULLS.includes(text)) return false;
   return (
     !isFreeText(cell ?? '') ||
     MISSING_VALUE_PATTERN.test(text) ||
@@ -92,6 +93,7 @@ export class ColumnProfile {
     notHex?: ExampleCell;
     ambiguous?: ExampleCell;
     shortYear?: ExampleCell;
+    zeroDate?: ExampleCell;
     inexactJson?: ExampleCell;
     timeOfDay?: ExampleCell;
     /** The value with the most decimals. */
@@ -122,7 +124,7 @@ export class ColumnProfile {
     if (this.#settings.append === true || this.#settings.types !== undefined) this.#profileForDeclaredType(cell, line);
     if (this.fits === 0 && this.count >= TEXT_SAMPLE_VALUES) return;
     if (this.isMissing(text)) {
-      this.examples.missing ??= { line, text };
+      if (text !== '') this.examples.missing ??= { line, text };
       return;
     }
     const fits = this.candidateTypesOf(isFreeText(cell) ? text : cell, line);
@@ -158,7 +160,7 @@ export class ColumnProfile {
   #profileForDeclaredType(cell: string | TypedCell, line: number): void {
     const text = textOf(cell);
     if (text.length % 2 === 0 && HEX.test(text)) this.examples.hex ??= { line, text };
-    else this.examples.notHex ??= { line, text };
+    else if (!DEFAULT_NULLS.includes(text)) this.examples.notHex ??= { line, text };
     if (isFreeText(cell) && (text[0] === '[' || text[0] === '{')) this.#findInexactJson(text, line);
     if ((this.fits & NUMBER_TYPE_MASK) === 0 || (text.length <= FLOAT_SAFE_DIGITS && !/e/i.test(text))) return;
     for (const mark of ['point', 'comma'] as const) {
@@ -247,6 +249,14 @@ export class ColumnProfile {
       this.#recordFractionDigits(moment.decimals, text, line);
     }
     if (fits !== 0) return fits;
+    const zeroDate = ZERO_DATE.exec(text);
+    if (zeroDate !== null) {
+      const [, clock = '', fraction = ''] = zeroDate;
+      this.examples.zeroDate ??= { line, text };
+      if (/[1-9]/.test(clock + fraction)) this.examples.timeOfDay ??= { line, text };
+      this.#recordFractionDigits(fraction.replace(/0+$/, '').length, text, line);
+      return DATE;
+    }
     if (dateOrder === undefined && this.count === 0 && SHORT_DATE.test(text)) this.examples.shortYear = { line, text };
     const decimals = timeDecimals(text);
     if (decimals === undefined) return 0;

@@ -1,10 +1,11 @@
 /** Reads delimited text. Papa Parse splits the rows; this file detects the dialect and keeps track of line numbers. */
 
 import Papa from 'papaparse';
-import { MAX_RECORD_CHARACTERS } from '../limits.ts';
+import { CHUNK_BYTES, MAX_RECORD_CHARACTERS } from '../limits.ts';
 import {
   type Batches,
   countLines,
+  DEFAULT_NULLS,
   ImportError,
   quoteForMessage,
   type ReadContext,
@@ -42,17 +43,25 @@ function parse(text: string, { delimiter, newline, quote }: Dialect, step: (row:
   new Papa.Parser({ delimiter, newline, ...quoting, step: step as () => void }).parse(text, 0, true);
 }
 
-/** Returns the share of the rows that have the most frequent number of fields above one. */
-function fieldCountConsistency(sample: string, dialect: Dialect): number {
+/** Returns the share of the rows that have the most frequent number of fields above one, and the quotes that are left in the fields. */
+function fieldCountConsistency(sample: string, dialect: Dialect): { readonly share: number; readonly quotes: number } {
   const frequencies = new Map<number, number>();
   let rows = 0;
-  parse(sample + dialect.newline, dialect, ({ data: [fields], errors }) => {
+  let quotes = 0;
+  // The last row of a sample that may be a whole chunk is incomplete, and would count against the right separator.
+  const isCut = sample.length >= CHUNK_BYTES / 4 && sample.includes(dialect.newline);
+  let end = 0;
+  parse(isCut ? sample : sample + dialect.newline, dialect, ({ data: [fields], errors, meta: { cursor } }) => {
+    end = cursor;
     if (rows >= SNIFFED_ROWS || fields.join('').trim() === '') return;
     rows++;
+    if (dialect.quote !== undefined) quotes += fields.join('').split(dialect.quote).length - 1;
     if (fields.length > 1 && errors.length === 0)
       frequencies.set(fields.length, (frequencies.get(fields.length) ?? 0) + 1);
   });
-  return Math.max(0, ...frequencies.values()) / Math.max(1, rows);
+  // The rest is a row whose quote is not closed.
+  if (!isCut && end < sample.length) rows++;
+  return { share: Math.max(0, ...frequencies.values()) / Math.max(1, rows), quotes };
 }
 
 function dialectOf(
@@ -71,12 +80,15 @@ function dialectOf(
           .join(' ');
   const newline = /\r[^\n]/.test(unquoted) && !unquoted.includes('\n') ? '\r' : '\n';
   let best: Dialect = { delimiter: stated ?? fallback, newline, quote };
-  let bestShare = MIN_FIELD_COUNT_CONSISTENCY;
+  let bestFit = { share: MIN_FIELD_COUNT_CONSISTENCY, quotes: 0 };
   for (const separator of stated === undefined ? SEPARATORS : [stated]) {
     // A quote opens a field only directly after the delimiter, so a space that always follows the separator is made part of it.
     for (const delimiter of [separator, `${separator} `]) {
-      const share = sample.includes(delimiter) ? fieldCountConsistency(sample, { delimiter, newline, quote }) : 0;
-      if (share > bestShare) [best, bestShare] = [{ delimiter, newline, quote }, share];
+      if (!sample.includes(delimiter)) continue;
+      const fit = fieldCountConsistency(sample, { delimiter, newline, quote });
+      // A separator that only occurs inside quoted fields cuts them apart, and so leaves their quotes behind.
+      if (fit.share > bestFit.share || (fit.share === bestFit.share && fit.quotes < bestFit.quotes))
+        [best, bestFit] = [{ delimiter, newline, quote }, fit];
     }
   }
   return best;
@@ -89,6 +101,9 @@ class CsvReader {
   /** The text of an incomplete row. */
   #unparsedText = '';
   #hasTrimmedFields = false;
+  /** Whether that holds for the rows so far. Such a file cannot tell NULL from the empty string. */
+  #quotesAllFields = true;
+  #hasNotedQuotedNull = false;
 
   constructor(reading: ReadContext, dialect: Dialect, line: number) {
     this.#readContext = reading;
@@ -107,8 +122,12 @@ class CsvReader {
       if (errors.length > 0)
         throw this.#quoteError('a quoted field has text after its closing quote, or is not closed');
       const source = text.slice(start, cursor);
-      this.#cleanFields(cells, source);
-      rows.push({ line: this.#line, cells, hasQuotes: quote !== undefined && source.includes(quote) });
+      const quoted =
+        quote !== undefined && source.includes(quote) ? this.#quotedFields(cells, source, quote) : undefined;
+      this.#cleanFields(cells, source, quoted);
+      this.#quotesAllFields &&= quoted?.every(Boolean) === true;
+      if (quoted !== undefined) this.#markQuotedNulls(cells, quoted);
+      rows.push({ line: this.#line, cells, quoted });
       this.#line += countLines(source, 0, source.length, newline);
       start = cursor;
     });
@@ -128,27 +147,50 @@ class CsvReader {
   }
 
   /** Removes the CR of a CRLF, and the spaces around unquoted fields. `source` is the text of the row. */
-  #cleanFields(fields: string[], source: string): void {
+  #cleanFields(fields: string[], source: string, quoted: Row['quoted']): void {
     const last = fields.length - 1;
     const final = fields[last] as string;
-    if (final.endsWith('\r') && !this.#isQuoted(final, source)) fields[last] = final.replace(/\r{1,2}$/, '');
+    if (final.endsWith('\r') && quoted?.[last] !== true) fields[last] = final.replace(/\r{1,2}$/, '');
     const other = this.#dialect.newline === '\n' ? '\r' : '\n';
     const otherAt = source.indexOf(other);
     const hasOther = otherAt >= 0 && otherAt !== source.length - 2;
-    if (hasOther && fields.some((field) => field.includes(other) && !this.#isQuoted(field, source)))
+    if (hasOther && fields.some((field, at) => field.includes(other) && quoted?.[at] !== true))
       throw new ImportError('the file mixes CR and LF line ends; convert it to one kind', this.#line);
     if (this.#readContext.settings.keepSpaces === true) return;
     for (let at = 0; at <= last; at++) {
       const field = fields[at] as string;
       if (field === '' || (field.charCodeAt(0) !== SPACE && field.charCodeAt(field.length - 1) !== SPACE)) continue;
-      if (!this.#isQuoted(field, source)) fields[at] = this.#trimmed(field);
+      if (quoted?.[at] !== true) fields[at] = this.#trimmed(field);
     }
   }
 
-  /** The parser does not report which fields were quoted. */
-  #isQuoted(field: string, source: string): boolean {
-    const { quote } = this.#dialect;
-    return quote !== undefined && source.includes(quote + field.replaceAll(quote, quote + quote) + quote);
+  /** The parser does not report which fields were quoted, so each is located in the text of its row. */
+  #quotedFields(fields: readonly string[], source: string, quote: string): readonly boolean[] {
+    const { delimiter } = this.#dialect;
+    let start = 0;
+    return fields.map((field) => {
+      const isQuoted = source[start] === quote;
+      const end = start + field.length;
+      // Spaces may follow a closing quote.
+      const next = isQuoted ? source.indexOf(delimiter, end + 2 + countLines(field, 0, field.length, quote)) : end;
+      start = next + delimiter.length;
+      return isQuoted;
+    });
+  }
+
+  /** In quotes, the spellings of NULL are strings, like those of JSON. */
+  #markQuotedNulls(cells: Row['cells'], quoted: readonly boolean[]): void {
+    for (let at = 0; at < cells.length; at++) {
+      const text = cells[at] as string;
+      if (quoted[at] !== true || !DEFAULT_NULLS.includes(text)) continue;
+      cells[at] = { kind: 'string', text };
+      const { notes, settings } = this.#readContext;
+      if (!this.#quotesAllFields || this.#hasNotedQuotedNull || settings.null !== undefined) continue;
+      this.#hasNotedQuotedNull = true;
+      notes.add(
+        `The file quotes every field. In text columns, values such as ${quoteForMessage(text)} on line ${this.#line} were kept. If they stand for NULL, name them with ${settings.option('null')}.`,
+      );
+    }
   }
 
   #trimmed(field: string): string {
@@ -173,8 +215,6 @@ export async function* csvRows(reading: ReadContext, fallback: string): Batches 
   let reader: CsvReader | undefined;
   for await (let text of textChunks(reading)) {
     if (reader === undefined) {
-      if (/[\0-\x08]/.test(text.slice(0, 8)) || text.startsWith('%PDF'))
-        throw new ImportError('the file is not text, a workbook or Parquet');
       const stated = SEPARATOR_LINE.exec(text);
       let line = 1;
       let start = 0;

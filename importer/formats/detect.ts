@@ -20,17 +20,19 @@ const TEXT_EXTENSIONS: ReadonlyMap<string, ImportFormat> = new Map([
 /** The signature of a binary format counts more than the extension, which counts more than the text. */
 export async function formatOf(reading: ReadContext): Promise<ImportFormat> {
   const { file, name, settings } = reading;
-  if (file.sizeBytes === 0) throw new ImportError('the file is empty');
+  const extension = EXTENSION.exec(name)?.[1]?.toLowerCase() ?? '';
+  const named = TEXT_EXTENSIONS.get(extension);
+  // JSON Lines has no other way to write an empty table.
+  if (file.sizeBytes === 0 && !(settings.append === true && (settings.format ?? named) === 'jsonl'))
+    throw new ImportError('the file is empty');
   if (settings.format !== undefined) return settings.format;
   const signature = Buffer.from(await file.read(0, Math.min(5, file.sizeBytes))).toString('latin1');
-  const extension = EXTENSION.exec(name)?.[1]?.toLowerCase() ?? '';
   if (signature.startsWith('PK\x03\x04')) return 'xlsx';
   if (signature === 'PAR1\x15' || extension === 'parquet') return 'parquet';
   if (signature.startsWith('\xd0\xcf\x11\xe0'))
     throw new ImportError(
       'the file is an xls workbook or an encrypted one; save it as xlsx without a password, or as CSV',
     );
-  const named = TEXT_EXTENSIONS.get(extension);
   for await (const text of textChunks(reading)) {
     if (/^\s*<(\?xml|!doctype|html|table)/i.test(text))
       throw new ImportError('the file is HTML or XML; save it as CSV or xlsx');

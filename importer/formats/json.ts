@@ -52,7 +52,8 @@ function valueEnd(text: string, start: number, line: number): number {
     if (at === INCOMPLETE_VALUE) break;
     if (character === '{' || character === '[') depth++;
     else if (character !== '"' && --depth === 0) return at;
-    if (depth > MAX_NESTING_DEPTH)
+    // The record itself is one level above its values.
+    if (depth > MAX_NESTING_DEPTH + 1)
       throw new ImportError(`the record is nested more than ${MAX_NESTING_DEPTH} levels deep`, line);
   }
   return INCOMPLETE_VALUE;

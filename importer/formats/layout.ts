@@ -1,5 +1,6 @@
 /** Finds the table in the rows of a CSV file or a sheet: the titles above it, its header, and a row of totals below it. */
 
+import { isTextType } from '../columns/column-type.ts';
 import { parseDateTime } from '../columns/dates.ts';
 import { parseNumber } from '../columns/numbers.ts';
 import { looksLikeValue } from '../columns/profile.ts';
@@ -7,6 +8,8 @@ import { MAX_COLUMNS, SAMPLE_CHARACTERS } from '../limits.ts';
 import {
   type Batches,
   type Cell,
+  DEFAULT_NULLS,
+  findColumnByName,
   ImportError,
   quoteForMessage,
   type ReadContext,
@@ -65,12 +68,17 @@ function tableStart(rows: readonly SampledRow[]): number {
 }
 
 /** Returns whether the first row has a label above a column of values. */
-function hasLabelAboveValues([first, ...others]: readonly Row[]): boolean {
+function hasLabelAboveValues([first, ...others]: readonly Row[], mayHoldText?: (at: number) => boolean): boolean {
+  const isNull = (cell: Cell | undefined): boolean => DEFAULT_NULLS.includes(textOf(cell));
   const isAboveValues = (at: number): boolean => {
-    const below = others.map(({ cells }) => cells[at]).filter((cell) => !isEmpty(cell));
+    const below = others.map(({ cells }) => cells[at]).filter((cell) => !isNull(cell));
     return below.length > 0 && below.every(looksLikeValue);
   };
-  return first?.cells.some((cell, at) => !isEmpty(cell) && !looksLikeValue(cell) && isAboveValues(at)) === true;
+  return (
+    first?.cells.some(
+      (cell, at) => !isNull(cell) && !looksLikeValue(cell) && mayHoldText?.(at) !== true && isAboveValues(at),
+    ) === true
+  );
 }
 
 /** A header has no values, or a label above a column of values, or dates above numbers, or consecutive years. */
@@ -86,9 +94,19 @@ function startsWithHeader(rows: readonly Row[]): boolean {
   );
 }
 
-function isTotalsRow(row: Row): boolean {
+function namesTableColumns({ cells }: Row, { existing }: ReadContext): boolean {
+  return existing !== undefined && cells.every((cell) => findColumnByName(existing, textOf(cell)) !== undefined);
+}
+
+export function isTotalsLabel(text: string): boolean {
+  return TOTALS_ROW_LABEL.test(text.trim());
+}
+
+/** If a file does not quote all of its text, quotes around the label say that it is data. `shoal export` writes it so. */
+function isTotalsRow(row: Row, quotesAllText: boolean): boolean {
   const [label, ...others] = nonEmptyCells(row);
-  return TOTALS_ROW_LABEL.test(textOf(label).trim()) && others.length > 0 && others.every(looksLikeValue);
+  if (!quotesAllText && row.quoted?.[row.cells.indexOf(label)] === true) return false;
+  return isTotalsLabel(textOf(label)) && others.length > 0 && others.every(looksLikeValue);
 }
 
 /** Yields the rows that are not blank and are below the skipped lines. The first batch is the sample. */
@@ -104,15 +122,15 @@ async function* batchesWithSampleFirst(
   /** The line of a blank row after the last row of values, if it has enough fields to be a row of NULLs. */
   let trailingBlank: number | undefined;
   for await (const batch of batches) {
-    for (const { line, cells, hasQuotes = false } of batch) {
+    for (const { line, cells, quoted } of batch) {
       if (line <= (settings.skip ?? 0)) continue;
       if (cells.length > MAX_COLUMNS) throw new ImportError(`the row has more than ${MAX_COLUMNS} fields`, line);
-      // Programs write "" to tell the empty value of a single column from a blank line.
+      // Programs write "" to tell a row of empty strings from a blank line.
       const statesValues =
-        hasQuotes && cells.length >= width && (cells.length === 1 || settings.null?.includes('') === false);
+        quoted !== undefined && cells.length >= width && (cells.length === 1 || settings.null?.includes('') !== true);
       const isBlank = !statesValues && cells.every(isEmpty);
       if (!isBlank) {
-        rows.push({ line, cells, followsBlank });
+        rows.push({ line, cells, quoted, followsBlank });
         width = cells.length;
         trailingBlank = undefined;
       } else if (cells.length >= width) trailingBlank ??= line;
@@ -132,7 +150,11 @@ async function* batchesWithSampleFirst(
 function takeHeader(sample: readonly SampledRow[], reading: ReadContext): readonly SampledRow[] {
   const { settings, notes, names } = reading;
   const head = sample.slice(0, SAMPLE_ROWS);
-  const start = settings.skip === undefined && settings.header !== false ? tableStart(head) : 0;
+  const [top] = head;
+  // A title above the header may happen to be the name of a column, but it has fewer fields than the next row.
+  const isKnownHeader =
+    top !== undefined && top.cells.length >= (head[1]?.cells.length ?? 0) && namesTableColumns(top, reading);
+  const start = settings.skip === undefined && settings.header !== false && !isKnownHeader ? tableStart(head) : 0;
   const first = sample[start];
   if (first === undefined) throw new ImportError('the file has no data');
   if (start > 0) {
@@ -141,10 +163,14 @@ function takeHeader(sample: readonly SampledRow[], reading: ReadContext): readon
       `The lines above line ${first.line} were skipped as a title (${title}). To set their number, use ${settings.option('skip')}.`,
     );
   }
-  const hasHeader = settings.header ?? startsWithHeader(head.slice(start));
+  const hasHeader = settings.header ?? (isKnownHeader || startsWithHeader(head.slice(start)));
   reading.detected.header = hasHeader;
   names.push(...Array.from(first.cells, (cell) => (hasHeader ? textOf(cell) : '')));
-  if (settings.header === undefined && !(hasHeader && head.slice(start + 1).some(hasNonHeaderValues))) {
+  if (
+    settings.header === undefined &&
+    !isKnownHeader &&
+    !(hasHeader && head.slice(start + 1).some(hasNonHeaderValues))
+  ) {
     const choice = hasHeader ? 'the column names' : 'data';
     notes.add(
       `Line ${first.line} was read as ${choice}. If that is wrong, use ${settings.option('header', !hasHeader)}.`,
@@ -155,9 +181,10 @@ function takeHeader(sample: readonly SampledRow[], reading: ReadContext): readon
   return data;
 }
 
-function rejectUnitsRow(rows: readonly Row[], { settings }: ReadContext): void {
+function rejectUnitsRow(rows: readonly Row[], { settings, existing = [], names }: ReadContext): void {
   const [first] = rows;
-  if (first === undefined || rows.length < 3 || hasNonHeaderValues(first) || !hasLabelAboveValues(rows)) return;
+  if (first === undefined || rows.length < 3 || hasNonHeaderValues(first)) return;
+  if (!hasLabelAboveValues(rows, (at) => isTextType(findColumnByName(existing, names[at] ?? '')?.type))) return;
   const remedy = `leave it out with ${settings.option('skipFirst', 1)}, or keep it with ${settings.option('skipFirst', 0)}`;
   const start = quoteForMessage(textOf(nonEmptyCells(first)[0]));
   throw new ImportError(
@@ -190,9 +217,11 @@ export async function* tableRows(batches: Batches, reading: ReadContext): Batche
   };
   let held: readonly Row[] | undefined;
   let afterBlank: Row | undefined;
+  let quotesAllText = false;
   let skipped = settings.skipFirst ?? 0;
   for await (const batch of batchesWithSampleFirst(batches, reading)) {
     const data = held === undefined ? takeHeader(batch, reading) : batch;
+    if (held === undefined) quotesAllText = batch[0]?.quoted?.every(Boolean) === true;
     afterBlank ??= data.find(({ followsBlank }) => followsBlank);
     const rows = (held ?? []).concat(data.slice(skipped));
     skipped = Math.max(0, skipped - data.length);
@@ -206,7 +235,7 @@ export async function* tableRows(batches: Batches, reading: ReadContext): Batche
     );
   const [last] = held ?? [];
   if (settings.skipLast !== undefined || last === undefined) return;
-  if (isTotalsRow(last)) {
+  if (isTotalsRow(last, quotesAllText)) {
     const remedy = `leave it out with ${settings.option('skipLast', 1)}, or keep it with ${settings.option('skipLast', 0)}`;
     throw new ImportError(
       `the last row looks like a row of totals (${quoteForMessage(textOf(nonEmptyCells(last)[0]))}); ${remedy}`,

@@ -1,13 +1,13 @@
-/** Reads a file as text: decompresses gzip, detects the encoding, and refuses bytes that are invalid in it. */
+/** Reads a file as text: decompresses gzip, decodes the bytes, and refuses those that are invalid. */
 
-import { isAscii } from 'node:buffer';
+import { isAscii, isUtf8 } from 'node:buffer';
 import { pipeline, Readable } from 'node:stream';
 import { TextDecoder } from 'node:util';
 import { createGunzip } from 'node:zlib';
 import iconv from 'iconv-lite';
 import { CHUNK_BYTES } from '../limits.ts';
 import { countLines, ImportError, type ReadContext } from '../reading.ts';
-import { guessLegacyEncoding } from './legacy-encoding.ts';
+import { SampleWords } from './sample-words.ts';
 
 const BYTE_ORDER_MARKS = [
   ['efbbbf', 'utf-8'],
@@ -17,8 +17,12 @@ const BYTE_ORDER_MARKS = [
   ['feff', 'utf-16be'],
 ] as const;
 const REPLACEMENT = '\ufffd';
+/** A PDF file, or control characters in the first line. */
+const NOT_TEXT = /^(%PDF|[^\n]{0,7}[\0-\x08]|[^\r\n]*\0)/;
 
-export async function* fileChunks(reading: ReadContext): AsyncGenerator<Buffer, void> {
+export async function* fileChunks(
+  reading: Pick<ReadContext, 'file' | 'settings' | 'share'>,
+): AsyncGenerator<Buffer, void> {
   const { file, settings } = reading;
   for (let at = 0; at < file.sizeBytes;) {
     settings.signal?.throwIfAborted();
@@ -43,29 +47,16 @@ async function* decompressedChunks(reading: ReadContext): AsyncGenerator<Buffer,
   }
 }
 
-/** Returns the encoding that a byte-order mark names, or that the zero bytes of UTF-16 reveal. */
-function unicodeEncoding(start: Buffer): string | undefined {
-  const marked = BYTE_ORDER_MARKS.find(([mark]) => start.toString('hex', 0, 4).startsWith(mark));
-  if (marked !== undefined) return marked[1];
-  const sample = start.subarray(0, 1024);
-  const [even = 0, odd = 0] = [0, 1].map(
-    (parity) => sample.filter((byte, at) => byte === 0 && at % 2 === parity).length,
-  );
-  if (Math.max(even, odd) <= sample.length / 8) return undefined;
-  if (odd > 4 * even) return 'utf-16le';
-  return even > 4 * odd ? 'utf-16be' : undefined;
+function markedEncoding(start: Buffer): string | undefined {
+  return BYTE_ORDER_MARKS.find(([mark]) => start.toString('hex', 0, 4).startsWith(mark))?.[1];
 }
 
-/** Turns each U+FFFD of UTF-8 text into another character, so that after decoding it marks only invalid bytes. */
-function withoutReplacements(bytes: Buffer): Buffer {
-  return Buffer.from(bytes.toString('latin1').replaceAll('\xef\xbf\xbd', '\xef\xbf\xbc'), 'latin1');
-}
-
-/** Mostly valid UTF-8 counts as UTF-8, so that a damaged character is reported instead of changing how the others are read. */
-function isMostlyUtf8(bytes: Buffer): boolean {
-  const characters = new TextDecoder().decode(withoutReplacements(bytes), { stream: true }).replace(/[\0-\x7f]+/g, '');
-  const invalid = countLines(characters, 0, characters.length, REPLACEMENT);
-  return invalid === 0 || characters.length >= 3 * invalid;
+/** Only the first line with bytes outside ASCII counts, so that damage further down is reported and does not change the encoding. */
+function unmarkedEncoding(bytes: Buffer): string {
+  // The match ends before the last character of a line that continues in the next chunk.
+  const [line = ''] =
+    /[\x80-\xff][^\r\n]*?(?=[\r\n]|[\xc0-\xff][\x80-\xbf]{0,2}$|$)/.exec(bytes.toString('latin1')) ?? [];
+  return isUtf8(Buffer.from(line, 'latin1')) ? 'utf-8' : 'windows-1252';
 }
 
 /** Decodes a chunk, which is undefined at the end of the file. Returns undefined if it is invalid. */
@@ -97,6 +88,8 @@ class Decoder {
   readonly #readContext: ReadContext;
   readonly #encoding: iconv.Encoding;
   readonly #decode: Decode;
+  /** Undefined for Unicode, in which a wrong choice ends in an error. */
+  readonly #words: SampleWords | undefined;
 
   constructor(reading: ReadContext, encoding: string) {
     if (!(iconv.encodingExists(encoding) as boolean)) throw new ImportError(`there is no encoding called ${encoding}`);
@@ -104,14 +97,18 @@ class Decoder {
     this.#encoding = encoding;
     const form = /^utf-?(8|16[lb]e)$/i.exec(encoding)?.[1];
     this.#decode = form === undefined ? legacyDecoding(encoding) : unicodeDecoding(`utf-${form}`);
+    this.#words = /^utf/i.test(encoding) ? undefined : new SampleWords(encoding);
     reading.detected.encoding = encoding;
   }
 
   /** `line` is the line on which the bytes start. */
   decode(bytes: Buffer | undefined, line: number): string {
     const text = this.#decode(bytes);
-    if (text !== undefined) return text;
-    const damaged = bytes === undefined ? '' : iconv.decode(withoutReplacements(bytes), this.#encoding);
+    if (text !== undefined) {
+      this.#words?.add(text);
+      return text;
+    }
+    const damaged = bytes === undefined ? '' : iconv.decode(bytes, this.#encoding);
     // The chunk may start inside a character.
     const at = damaged.indexOf(REPLACEMENT, /^\ufffd*/.exec(damaged)?.[0].length);
     const remedy = `repair it, or name the file's encoding with ${this.#readContext.settings.option('encoding')}`;
@@ -120,11 +117,20 @@ class Decoder {
       line + countLines(damaged, 0, Math.max(0, at)),
     );
   }
+
+  noteSampleWords(): void {
+    const { notes, settings } = this.#readContext;
+    const words = this.#words?.mostTelling ?? [];
+    if (words.length > 0)
+      notes.add(
+        `The file was read as ${this.#encoding}, which gives ${words.join(', ')}. If that is wrong, name its encoding with ${settings.option('encoding')}.`,
+      );
+  }
 }
 
 /**
- * Yields the text without its byte-order mark. Most encodings agree on ASCII, so the choice is put off until the first chunk that has
- * other bytes.
+ * Yields the text without its byte-order mark. Without a mark or the option, it is UTF-8 or else Windows-1252. Both agree on ASCII, so
+ * the choice is put off until the first chunk that has other bytes.
  */
 export async function* textChunks(reading: ReadContext): AsyncGenerator<string, void> {
   const chunks = decompressedChunks(reading);
@@ -133,18 +139,24 @@ export async function* textChunks(reading: ReadContext): AsyncGenerator<string, 
   let isFirst = true;
   reading.detected.encoding = 'utf-8';
   for await (let bytes of chunks) {
-    const stated = isFirst ? (reading.settings.encoding ?? unicodeEncoding(bytes)) : undefined;
+    const stated = isFirst ? (reading.settings.encoding ?? markedEncoding(bytes)) : undefined;
     if (stated !== undefined) decoder = new Decoder(reading, stated);
     if (decoder === undefined && !isAscii(bytes)) {
       // The first such byte may be the last of its chunk.
       const { value: following } = await chunks.next();
       if (following !== undefined) bytes = Buffer.concat([bytes, following]);
-      decoder = new Decoder(reading, isMostlyUtf8(bytes) ? 'utf-8' : await guessLegacyEncoding(reading, bytes, line));
+      decoder = new Decoder(reading, unmarkedEncoding(bytes));
     }
     const text = decoder?.decode(bytes, line) ?? bytes.toString('latin1');
+    if (isFirst && NOT_TEXT.test(text))
+      throw new ImportError(
+        `the file is not text, a workbook or Parquet; if it is UTF-16 without a byte-order mark, use ${reading.settings.option('encoding', 'utf-16le')} or ${reading.settings.option('encoding', 'utf-16be')}`,
+      );
     line += countLines(text);
     isFirst = false;
     yield text;
   }
-  if (decoder !== undefined) yield decoder.decode(undefined, line);
+  if (decoder === undefined) return;
+  yield decoder.decode(undefined, line);
+  decoder.noteSampleWords();
 }

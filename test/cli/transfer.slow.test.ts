@@ -122,14 +122,10 @@ test('an export can be imported again', async () => {
     INSERT INTO d.one VALUES (18446744073709551615, -1234567890123456789012.34, 1.2345678, '2024-02-29', '2024-01-02 03:04:05.000006', ' ü 😀'),
       (0, NULL, NULL, NULL, NULL, ''), (1, 0, 0, '1000-01-01', '9999-12-31', 'a,"b"\r\n'), (2, 0, 0, NULL, NULL, NULL)`);
   for (const format of ['csv', 'jsonl', 'parquet']) {
-    const nulls = format === 'csv' ? ['--null', '\\N'] : [];
-    assert.equal(
-      (await shoal(['export', 'd.one', `one.${format}`, ...nulls])).errors,
-      `Exported 4 rows to one.${format}.\n`,
-    );
+    assert.equal((await shoal(['export', 'd.one', `one.${format}`])).errors, `Exported 4 rows to one.${format}.\n`);
     await connection.query(`CREATE TABLE d.from_${format} LIKE d.one`);
     assert.equal(
-      (await shoal(['import', `one.${format}`, '-D', 'd', '--table', `from_${format}`, '--append', ...nulls])).errors,
+      (await shoal(['import', `one.${format}`, '-D', 'd', '--table', `from_${format}`, '--append'])).errors,
       '',
     );
     assert.deepEqual(await rowsOf(`SELECT *, f + 0 FROM d.from_${format}`), await rowsOf('SELECT *, f + 0 FROM d.one'));
@@ -164,9 +160,11 @@ test('export --spreadsheet escapes text that a spreadsheet would run as a formul
   const query = "SELECT '=1+1' AS `@a`, -5 AS b, ' -2+3' AS c, 'a=b' AS d";
   assert.equal((await shoal(['export', query, 'sheet.csv', '--spreadsheet'])).code, 0);
   assert.equal(await readFile(join(directory, 'sheet.csv'), 'utf8'), "\ufeff'@a,b,c,d\n'=1+1,-5,' -2+3,a=b\n");
-  const { output, errors } = await shoal(['export', query]);
-  assert.equal(output, '@a,b,c,d\n=1+1,-5," -2+3",a=b\n');
-  assert.match(errors, /--spreadsheet/);
+  const refused = await shoal(['export', query, 'formulas.csv']);
+  assert.match(refused.errors, /^shoal: the header has "@a", .* --spreadsheet, .* --allow-formulas\n$/);
+  assert.deepEqual([refused.code, (await readdir(directory)).filter((name) => name.startsWith('formulas'))], [1, []]);
+  const { output, errors } = await shoal(['export', query, '--allow-formulas']);
+  assert.deepEqual([output, errors], ['@a,b,c,d\n=1+1,-5," -2+3",a=b\n', '']);
 });
 
 test('export --spreadsheet escapes text that a spreadsheet would read as a number or a date', async () => {
@@ -175,11 +173,14 @@ test('export --spreadsheet escapes text that a spreadsheet would read as a numbe
   assert.equal(output.trim(), "'0042,'2E3,'1-2,'SEPT2,'true,5 apples,42,2024-01-02");
 });
 
-test('an export includes invisible columns, and warns when invalid dates become NULL in Parquet', async () => {
+test('an export includes invisible columns, and fails at a date that Parquet cannot hold', async () => {
   await connection.query(`CREATE TABLE d.partly (größe INT INVISIBLE, at TIMESTAMP);
     INSERT IGNORE INTO d.partly (größe, at) VALUES (5, '0000-00-00')`);
   assert.equal((await shoal(['export', 'd.partly'])).output, 'größe,at\n5,0000-00-00 00:00:00\n');
-  assert.match((await shoal(['export', 'd.partly', 'partly.parquet'])).errors, /'at': invalid dates became NULL/);
+  assert.match(
+    (await shoal(['export', 'd.partly', 'partly.parquet'])).errors,
+    /cannot hold the date .* of column 'at' at row 1/,
+  );
 });
 
 test('a Parquet export uses the server time zone, and keeps row order and TIMESTAMP instants', async (context) => {

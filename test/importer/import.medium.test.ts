@@ -83,11 +83,6 @@ test('the error for an ambiguous file names the option that resolves it', async 
   const { rows, notes } = await imported(db, 'm;n\n0,5;1.234\n');
   assert.deepEqual(rows, [['0.5', '1234']]);
   assert.match(notes.join(), /\{ decimal: 'comma' \}, like another column/);
-  await refuses(
-    iconv.encode('id,city\n1,Москва\n', 'windows-1251'),
-    /^line 2: .* option encoding.*"Москва" in windows-1251/,
-  );
-  await refuses(iconv.encode(CSV, 'macintosh'), /^line 2: .*"Käse" in macintosh/);
   await refuses(`${CSV}Total,,1235.25,,\n`, /^line 4: .*totals.*\{ skipLast: 1 \}/);
   await refuses(CSV.replace('\n', '\n,,EUR,,\n'), /^line 2: .*units.*\{ skipFirst: 1 \}/);
   await refuses('{"a": [{"x": 1}], "b": [{"x": 2}]}', /several arrays .* option records/);
@@ -171,7 +166,7 @@ test('a leading row with a field for every column is never skipped as a title li
 });
 
 test('a line with only a quoted empty field is imported as a row, and skipped blank rows are reported', async () => {
-  assert.deepEqual((await imported(db, 'v\n""\nx\n""\n', { null: ['-'] })).rows, [[''], ['x'], ['']]);
+  assert.deepEqual((await imported(db, 'v\n""\nx\n""\n')).rows, [[''], ['x'], ['']]);
   assert.deepEqual((await imported(db, 'v\n1\n""\n')).rows, [['1'], [null]]);
   assert.match((await imported(db, 'a,b\n1,2\n,\n')).notes.join(), /Blank rows at the end, such as line 3/);
   assert.deepEqual((await imported(db, 'v\n1\n')).notes, []);
@@ -184,7 +179,9 @@ test('if columns mix decimal points and decimal commas, the import keeps the com
 
 test('a UTF-8 or UTF-16 file that contains the replacement character U+FFFD is imported unchanged', async () => {
   for (const encoding of ['utf-8', 'utf-16le', 'utf-16be'])
-    assert.deepEqual((await imported(db, iconv.encode('n,v\n1,caf\ufffd\n', encoding))).rows, [['1', 'caf\ufffd']]);
+    assert.deepEqual((await imported(db, iconv.encode('n,v\n1,caf\ufffd\n', encoding, { addBOM: true }))).rows, [
+      ['1', 'caf\ufffd'],
+    ]);
 });
 
 test('the text cells of a workbook stay text unless a type is given', async () => {
@@ -261,4 +258,51 @@ test('the parts of a workbook may be in any folder', async () => {
     const file = workbook('<row><c><v>7</v></c></row>', { folder });
     assert.deepEqual((await imported(db, file, { header: false })).rows, [['7']]);
   }
+});
+
+test('quotes keep an empty string and \\N from being NULL in a text column, unless the option null names them', async () => {
+  const file = 'a,b,n\n"",,""\n\\N,"\\N","\\N"\n"x""","",7\n';
+  assert.deepEqual((await imported(db, file)).rows, [
+    ['', null, null],
+    [null, '\\N', null],
+    ['x"', '', '7'],
+  ]);
+  assert.deepEqual((await imported(db, 'a,b\n"","x"\n', { null: [''] })).rows, [[null, 'x']]);
+  assert.match((await imported(db, '"a","b"\n"","1"\n')).notes.join(), /quotes every field.* line 2 .* option null/);
+  await db.run('CREATE TABLE t (j JSON, y YEAR, b BLOB, d DATE, s TEXT)');
+  const { rows } = await imported(db, '"j","y","b","d","s"\n"","","","",""\n"1","2024","0x41","2024-01-02","x"\n', {
+    append: true,
+  });
+  assert.deepEqual(rows, [
+    [null, null, null, null, ''],
+    ['1', '2024', 'A', '2024-01-02', 'x'],
+  ]);
+});
+
+test('a row of totals is still refused in a file that quotes all of its text, and when rows are added', async () => {
+  await refuses('"item","n"\n"tea",1\n"Total",1\n', /row of totals/);
+  await db.run('CREATE TABLE t (item TEXT, n INT)');
+  await assert.rejects(imported(db, 'item,n\ntea,1\nTotal,1\n', { append: true }), /row of totals/);
+  await db.run('DROP TABLE t');
+});
+
+test('text that is not UTF-8 is Windows-1252, whatever characters it has', async () => {
+  const values = ['UK–based', 'N°5', 'Jones‡', '€€', 'Þórður', 'Ó Súilleabháin', 'Jõeäär', 'café'];
+  const { rows, encoding } = await imported(db, iconv.encode(`name\n${values.join('\n')}`, 'windows-1252'));
+  assert.deepEqual([encoding, rows.flat()], ['windows-1252', values]);
+  assert.deepEqual((await imported(db, iconv.encode('name\ncafé', 'windows-1252'))).rows, [['café']]);
+});
+
+test('the note on a legacy encoding starts with the words that a wrong choice garbles', async () => {
+  const alike = [...'áéíóöúüÁÉÍÓÖÚÜ'].map((letter) => `x${letter}x\n`).join('');
+  const file = iconv.encode(`name\n${alike}Győr\n`, 'windows-1250');
+  assert.match((await imported(db, file)).notes.join(), /read as windows-1252, which gives "Gyõr", .* option encoding/);
+  const { rows, notes } = await imported(db, file, { encoding: 'windows-1250' });
+  assert.deepEqual(rows.at(-1), ['Győr']);
+  assert.match(notes.join(), /read as windows-1250, which gives "Győr"/);
+});
+
+test('UTF-16 without a byte-order mark is refused with the option that reads it', async () => {
+  for (const encoding of ['utf-16le', 'utf-16be'])
+    await refuses(iconv.encode(CSV, encoding), /\{ encoding: 'utf-16le' \}/);
 });

@@ -46,10 +46,11 @@ test('a JSON key that first appears late in a large file becomes a column', asyn
   assert.deepEqual([rows.length, rows[0], rows.at(-1)], [COUNT + 1, [PADDING, null], [null, '1']]);
 });
 
-test('an East Asian encoding is detected if the file has enough text', async () => {
+test('a multibyte encoding is read across the chunks of a large file', async () => {
   const name = 'これは日本語のテストです。東京の天気はいいですね';
-  const { rows, encoding } = await imported(db, iconv.encode(`id,name\n${`1,${name}\n`.repeat(9)}`, 'shift_jis'));
-  assert.deepEqual([encoding, rows[0]?.[1]], ['shift_jis', name]);
+  const file = iconv.encode(`id,name\n${`1,${name}\n`.repeat(6000)}`, 'shift_jis');
+  const { rows } = await imported(db, file, { encoding: 'shift_jis' });
+  assert.deepEqual([rows.length, new Set(rows.map(([, text]) => text))], [6000, new Set([name])]);
 });
 
 test('a file with 300 text columns is imported without exceeding the row size limit', async () => {

@@ -29,7 +29,7 @@ const VARIANTS: Readonly<Record<string, readonly [data: string | Uint8Array | UR
   'CR line ends': [CSV.replaceAll('\n', '\r')],
   'mixed line ends and blank rows': [`${CSV.replace('\n', '\r\n  \n')},,,,\n\n`],
   'UTF-16 with a byte-order mark': [iconv.encode(CSV, 'utf-16be', { addBOM: true })],
-  'UTF-16 without one': [iconv.encode(CSV, 'utf-16le')],
+  'UTF-16 without one': [iconv.encode(CSV, 'utf-16le'), { encoding: 'utf-16le' }],
   'Windows-1252': [iconv.encode(CSV, 'windows-1252')],
   'Mac OS Roman': [iconv.encode(CSV, 'macintosh'), { encoding: 'macintosh' }],
   gzip: [gzipSync(CSV)],

@@ -101,6 +101,7 @@ async function statFile(path: string): Promise<ExternalFileInfo> {
 export const realOutsideFiles: OutsideFiles = {
   realPath: (path) => withFileErrors(() => fs.realpath(path)),
   describe: (path) => withFileErrors(() => statFile(path)),
+  list: (path) => withFileErrors(async () => ((await fs.stat(path)).isDirectory() ? fs.readdir(path) : undefined)),
   open: (path) =>
     withFileErrors(async () => {
       const { kind } = await statFile(path);

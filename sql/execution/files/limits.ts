@@ -7,3 +7,7 @@ export const MAX_FILE_ROW_BYTES = 64 * 1024 * 1024;
 export const MAX_PAGE_BYTES = 256 * 1024 * 1024;
 export const MAX_PAGE_VALUES = 32 * 1024 * 1024;
 export const MAX_PAGE_HEADER_BYTES = 16 * 1024 * 1024;
+
+/** The files and subfolders of a folder of Parquet files, and their nesting. A larger folder is refused. */
+export const MAX_FOLDER_ENTRIES = 100_000;
+export const MAX_FOLDER_DEPTH = 32;

@@ -65,6 +65,12 @@ export class ServerFiles {
     };
   }
 
+  /** Returns the names in a directory, or undefined if the path is something else. Throws 1290 or 13. */
+  async list(name: string): Promise<readonly string[] | undefined> {
+    const path = await this.#requireAllowedPath(name);
+    return mapFileError(path, sqlErrors.cannotGetStat, this.#files.list(path));
+  }
+
   /** Returns the path for a new file. Throws 1290 if it is not allowed, and 1086 if it exists. */
   async pathForNewFile(name: string): Promise<string> {
     const path = await this.#requireAllowedPath(name);

@@ -21,14 +21,7 @@ import {
   type TableInfo,
   textToBinary,
 } from '../../../engine/index.ts';
-import {
-  type ColumnReference,
-  type FunctionCall,
-  type LoadData,
-  parse,
-  plainColumn,
-  quoteQualified,
-} from '../../../parser/index.ts';
+import { type FunctionCall, type LoadData, parse, plainColumn, quoteQualified } from '../../../parser/index.ts';
 import { type LoadBatch, LoadTotals } from '../../execution/dml/load-rows.ts';
 import { type DelimitedFormat, DelimitedReader } from '../../execution/files/delimited-rows.ts';
 import { fileFormat, hasNonAsciiSeparator } from '../../execution/files/file-format.ts';
@@ -36,6 +29,7 @@ import { FileFieldDecoder } from '../../execution/files/file-text.ts';
 import { FixedWidthReader } from '../../execution/files/fixed-rows.ts';
 import { clientFile, InputFile, withoutEndMarker } from '../../execution/files/input-file.ts';
 import { multibyteTestFor } from '../../execution/files/multibyte-characters.ts';
+import type { ParquetPart } from '../../execution/files/parquet/index.ts';
 import type { RowReader } from '../../execution/files/row-reader.ts';
 import { type RowSource, type SourceRow, TextSource } from '../../execution/files/row-source.ts';
 import { requireServerFiles } from '../../execution/files/server-files.ts';
@@ -57,6 +51,8 @@ const ROWS_PER_BATCH = 256;
 const ROWS_PER_RESTARTABLE_BATCH = 8;
 /** The savepoint that makes the statement atomic inside a transaction. A client cannot use this name. */
 const SAVEPOINT = '\0load data';
+/** Stands in a column list for the field of a generated column. No variable is assigned. */
+const DISCARDED_FIELD = '\0discarded';
 /** A file above this size is loaded into an empty table through a shadow table, which costs a schema change. */
 const LARGE_FILE_BYTES = 1024 * 1024;
 
@@ -126,28 +122,33 @@ async function loadText(
   });
 }
 
-/** Loads a Parquet file. Fields are matched to columns by name, unless the statement has a column list. */
+/** Loads Parquet files. Fields are matched to columns by name, unless the statement has a column list. */
 async function loadParquet(
   session: SessionWith<'files' | 'offload'>,
   statement: Load,
   destination: LoadDestination,
 ): Promise<void> {
-  await withResource(await openRandomAccess(session, statement), async (file) => {
-    const { ParquetSource } = await import('../../execution/files/parquet/parquet-source.ts');
-    const source = await ParquetSource.open(statement.file, file);
+  const { ParquetSource, parquetParts, streamParts } = await import('../../execution/files/parquet/index.ts');
+  const load = async (parts: readonly ParquetPart[]): Promise<void> => {
+    const source = await ParquetSource.open(statement.file, parts);
     const table = destination.hidden?.info ?? tableOf(session, statement);
-    const columnFor = (name: string): ColumnReference => {
-      if (!table.columns.some((column) => column.name.toLowerCase() === name.toLowerCase()))
-        throw sqlErrors.parquetFieldWithoutColumn(name, table.name);
-      return plainColumn({ name, quoted: true }, statement);
+    const columnFor = (name: string): LoadData['columns'][number] => {
+      const column = table.columns.find((each) => each.name.toLowerCase() === name.toLowerCase());
+      if (column === undefined) throw sqlErrors.parquetFieldWithoutColumn(name, table.name);
+      if (column.generated === undefined) return plainColumn({ name, quoted: true }, statement);
+      return { kind: 'user-variable', name: DISCARDED_FIELD, start: statement.start, end: statement.end };
     };
     const columns =
       statement.columns.length === 0 ? source.importedFieldNames(table.columns).map(columnFor) : statement.columns;
     const loader = new Loader(session, { ...statement, columns, charset: 'utf8mb4' }, destination);
-    await source.setTargetTypes(loader.targetTypes, session.state.timeZone);
-    await loader.load(source);
+    const nullOutOfRange = statement.nullOutOfRange === true || statement.duplicates === 'ignore';
+    await loader.load(source.rows({ targets: loader.targetTypes, zone: session.state.timeZone, nullOutOfRange }));
     for (const warning of source.warnings) addWarning(session, warning);
-  });
+  };
+  if (!statement.local) return load(await parquetParts(requireServerFiles(session.server), statement.file));
+  await withResource(await copyClientFile(session, statement), (copy) =>
+    load(streamParts(copy, statement.streamFiles)),
+  );
 }
 
 function tableOf({ planner, state }: Session, { table }: LoadData): TableInfo {
@@ -161,9 +162,8 @@ function clientData({ control }: Session, statement: LoadData): AsyncIterable<Ui
   return isImportStream(statement) ? withoutEndMarker(pieces) : pieces;
 }
 
-/** Opens the file for random access. A client's file is first copied to disk, because Parquet is read from the end. */
-async function openRandomAccess(session: SessionWith<'files'>, statement: LoadData): Promise<RandomAccessFile> {
-  if (!statement.local) return requireServerFiles(session.server).openRandomAccess(statement.file);
+/** Copies a client's file to disk, because Parquet is read from the end. */
+async function copyClientFile(session: SessionWith<'files'>, statement: LoadData): Promise<RandomAccessFile> {
   const copy = defined(session.server.memory.files, 'the server has a directory for temporary files').create();
   let sizeBytes = 0;
   try {
@@ -385,7 +385,8 @@ class Loader {
       const field = nullField !== undefined && fields[i] === nullField ? null : fields[i];
       const value = typeof field === 'string' ? this.#text.valueOf(field) : field;
       if ('column' in target) values.push(value);
-      else this.#session.state.userVariables.set(target.variable, { value: value ?? null, type: this.#text.type });
+      else if (target.variable !== DISCARDED_FIELD)
+        this.#session.state.userVariables.set(target.variable, { value: value ?? null, type: this.#text.type });
     }
     return values;
   }

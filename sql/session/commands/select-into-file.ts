@@ -59,8 +59,7 @@ function textOutputFactory(lines: (columns: readonly ResultColumn[]) => BatchFor
 async function parquetOutput({ state, server }: Session): Promise<FileOutputFactory> {
   const { ParquetOutput } = await import('../../execution/files/parquet/parquet-output.ts');
   const writing = await import('hyparquet-writer');
-  const warn: Warn = ({ errno, message }) => state.warn({ level: 'Warning', errno, message });
-  return (columns) => new ParquetOutput(writing, columns, state.timeZone, `Shoal ${server.version}`, warn);
+  return (columns) => new ParquetOutput(writing, columns, state.timeZone, `Shoal ${server.version}`);
 }
 
 function outfileFormatter(

@@ -5,7 +5,10 @@
 
 import type { SchemaElement } from 'hyparquet';
 import { sqlErrors } from '../../../../engine/index.ts';
-import { type ConversionContext, type FieldConverter, fieldConverter, NANOS_TRUNCATED_WARNING } from './read-values.ts';
+import type { ArrowType } from './arrow-types.ts';
+import { durationConverter, intervalConverter } from './durations.ts';
+import { periodConverter } from './periods.ts';
+import { type ConversionContext, type FieldConverter, fieldConverter } from './read-values.ts';
 
 const UUID_BYTES = 16;
 
@@ -21,20 +24,20 @@ export function parquetValueKind({
   return isNumeric && !/^(DATE|TIME)/.test(meaning) ? 'number' : 'other';
 }
 
-/** `unitNanos` is set if the column holds durations. */
 export function columnConverter(
   element: SchemaElement,
   conversion: ConversionContext,
-  unitNanos: bigint | undefined,
+  arrowType: ArrowType | undefined,
 ): FieldConverter {
+  if (arrowType?.kind === 'duration') return durationConverter(arrowType.unit, conversion);
+  if (arrowType?.kind === 'period') return periodConverter(arrowType.frequency, conversion);
+  if (element.converted_type === 'INTERVAL') return intervalConverter(conversion);
   const { target } = conversion;
   const kind = parquetValueKind(element);
   const plain = fieldConverter(element, conversion);
   if (kind === 'uuid' && target?.class === 'bytes' && target.charset.name === 'binary' && target.length === UUID_BYTES)
     return (value) => value as Uint8Array;
   if (kind !== 'number') return plain;
-  if (target?.name === 'time' && unitNanos !== undefined)
-    return (value) => timeText((value as bigint) * unitNanos, conversion);
   if (target?.name !== 'bit' && target?.name !== 'year') return plain;
   return (value) => {
     const digits = plain(value);
@@ -42,15 +45,6 @@ export function columnConverter(
     if (target.name === 'bit') return parseBitString(digits, element.name);
     return Number(digits) === 0 ? '0000' : digits;
   };
-}
-
-function timeText(nanos: bigint, { report }: ConversionContext): string {
-  if (nanos % 1000n !== 0n) report(NANOS_TRUNCATED_WARNING);
-  const length = nanos < 0n ? -nanos : nanos;
-  const seconds = length / 1_000_000_000n;
-  const clock = [seconds / 3600n, (seconds / 60n) % 60n, seconds % 60n].map((part) => String(part).padStart(2, '0'));
-  const fraction = String((length % 1_000_000_000n) / 1000n).padStart(6, '0');
-  return `${nanos < 0n ? '-' : ''}${clock.join(':')}.${fraction}`;
 }
 
 /** Returns big-endian bytes, with a negative number in 64-bit two's complement. Throws 1235 for a non-integer. */

@@ -1,20 +1,18 @@
 /**
- * Converts Parquet's lists, maps and structs to JSON text, as a binary string. The file is read without its type
+ * Converts Parquet's lists, maps, structs and variants to JSON text, as a binary string. The file is read without its type
  * annotations, so the library returns every group as an object and every repeated field as an array.
  *
  * https://github.com/apache/parquet-format/blob/master/LogicalTypes.md#nested-types
  */
 
 import type { SchemaElement, SchemaTree } from 'hyparquet';
-import { sqlErrors, textToBinary } from '../../../../engine/index.ts';
+import { textToBinary } from '../../../../engine/index.ts';
 import { parquetValueKind } from './column-values.ts';
-import { type ConversionContext, fieldConverter } from './read-values.ts';
+import { intervalText } from './durations.ts';
+import { type ConversionContext, type FieldConverter, fieldConverter } from './read-values.ts';
 import { sqlTypeOf } from './sql-types.ts';
+import { type JsonConverter, MAX_DEPTH, VariantDecoder } from './variant-values.ts';
 
-/** The nesting limit of MySQL's JSON type. */
-const MAX_DEPTH = 100;
-
-type JsonConverter = (value: unknown) => string;
 type Group = Readonly<Record<string, unknown>>;
 
 export function isNested({ element, children }: SchemaTree): boolean {
@@ -22,7 +20,16 @@ export function isNested({ element, children }: SchemaTree): boolean {
 }
 
 /** Throws 1235 for unsupported types. */
-export function jsonConverter(node: SchemaTree, conversion: ConversionContext): JsonConverter {
+export function nestedConverter(node: SchemaTree, conversion: ConversionContext): FieldConverter {
+  const json = jsonConverter(node, conversion);
+  return (value) => {
+    const text = json(value);
+    // DuckDB writes NULL as a variant that holds null.
+    return text === 'null' ? null : text;
+  };
+}
+
+function jsonConverter(node: SchemaTree, conversion: ConversionContext): JsonConverter {
   if (node.path.length > MAX_DEPTH) throw new Error(`a column is nested more than ${MAX_DEPTH} levels deep`);
   const single = nonRepeatedConverter(node, conversion);
   if (node.element.repetition_type === 'REPEATED') return (values) => `[${itemsOf(values).map(single).join()}]`;
@@ -38,8 +45,11 @@ function nonRepeatedConverter({ element, children }: SchemaTree, conversion: Con
   const [first] = children;
   if (first === undefined) return primitiveConverter(element, conversion);
   const meaning = element.logical_type?.type ?? element.converted_type;
-  if (meaning === 'VARIANT')
-    throw sqlErrors.notSupportedYet(`column ${element.name} of the Parquet file, which is of type VARIANT`);
+  if (meaning === 'VARIANT') {
+    const decoder = new VariantDecoder((type) => primitiveConverter({ name: element.name, ...type }, conversion));
+    const variant = variantConverter(children, decoder, conversion);
+    return (value) => variant(value as Group, (value as Group)['metadata'] as Buffer) ?? 'null';
+  }
   const { name } = first.element;
   const entries = (value: unknown): readonly Group[] => itemsOf((value as Group)[name]) as readonly Group[];
   const [key, mapped] = first.children;
@@ -68,6 +78,56 @@ function memberConverter(member: SchemaTree, conversion: ConversionContext): (gr
   return (group) => json(group[member.element.name]);
 }
 
+/** Returns undefined for a member that its object does not have. */
+type VariantConverter = (group: Group | null | undefined, metadata: Buffer) => string | undefined;
+
+/** A variant is encoded in the field `value`, or shredded into the field `typed_value`. An object may be split over both. */
+function variantConverter(
+  fields: readonly SchemaTree[],
+  decoder: VariantDecoder,
+  conversion: ConversionContext,
+): VariantConverter {
+  const node = fields.find(({ element }) => element.name === 'typed_value');
+  const shredded = node && shreddedConverter(node, decoder, conversion);
+  return (group, metadata) => {
+    const [bytes = null, typedValue = null] = [group?.['value'], group?.['typed_value']];
+    const encoded = bytes === null ? undefined : decoder.json(bytes as Buffer, metadata);
+    const typed = typedValue === null ? undefined : shredded?.(typedValue as Group, metadata);
+    if (typed === undefined || typed === '{}') return encoded ?? typed;
+    return encoded === undefined || encoded === '{}' ? typed : `${encoded.slice(0, -1)},${typed.slice(1)}`;
+  };
+}
+
+function shreddedConverter(
+  { element, children, path }: SchemaTree,
+  decoder: VariantDecoder,
+  conversion: ConversionContext,
+): (value: Group, metadata: Buffer) => string {
+  if (path.length > 3 * MAX_DEPTH) throw new Error(`a column is nested more than ${MAX_DEPTH} levels deep`);
+  const [list] = children;
+  if (list === undefined) return primitiveConverter(element, conversion);
+  const [item] = list.children;
+  if ((element.logical_type?.type ?? element.converted_type) === 'LIST' && item !== undefined) {
+    const variant = variantConverter(item.children, decoder, conversion);
+    return (value, metadata) => {
+      const entries = itemsOf(value[list.element.name]) as readonly Group[];
+      return `[${entries.map((entry) => variant(entry[item.element.name] as Group, metadata) ?? 'null').join()}]`;
+    };
+  }
+  const members = children.map(({ element: { name }, children: fields }) => ({
+    name,
+    label: JSON.stringify(textToBinary(name)),
+    variant: variantConverter(fields, decoder, conversion),
+  }));
+  return (value, metadata) => {
+    const present = members.flatMap(({ name, label, variant }) => {
+      const json = variant(value[name] as Group, metadata);
+      return json === undefined ? [] : [`${label}:${json}`];
+    });
+    return `{${present.join()}}`;
+  };
+}
+
 function asString(json: string): string {
   return json.startsWith('"') ? json : JSON.stringify(json);
 }
@@ -83,6 +143,7 @@ function fitsJsonNumber(decimal: string): boolean {
 function primitiveConverter(element: SchemaElement, conversion: ConversionContext): JsonConverter {
   const { target, report } = conversion;
   if (element.type === 'BOOLEAN') return String;
+  if (element.converted_type === 'INTERVAL') return (value) => `"${intervalText(value)}"`;
   if (sqlTypeOf(element) === 'LONGBLOB') {
     return (value) => {
       report('bytes became Base64 strings');

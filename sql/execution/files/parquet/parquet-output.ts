@@ -2,7 +2,7 @@
 
 import type { DecodedArray } from 'hyparquet';
 import type { SchemaElement } from 'hyparquet-writer';
-import { type Batch, type Datum, type SqlError, sqlErrors, type TimeZone } from '../../../../engine/index.ts';
+import { type Batch, type Datum, sqlErrors, type TimeZone, valueFormatterOf } from '../../../../engine/index.ts';
 import type { ResultColumn } from '../../../statement/result.ts';
 import type { FileOutput } from '../file-output.ts';
 import { type ParquetColumn, parquetColumn } from './write-values.ts';
@@ -21,9 +21,7 @@ export class ParquetOutput implements FileOutput {
   readonly #byteWriter: InstanceType<ParquetWriterModule['ByteWriter']>;
   readonly #writer: InstanceType<ParquetWriterModule['ParquetWriter']>;
   readonly #maxRowsPerGroup: number;
-  readonly #warn: (warning: SqlError) => void;
-  /** The positions of the columns in which a date was invalid. */
-  readonly #columnsWithInvalidDates = new Set<number>();
+  #rowCount = 0;
   #values: unknown[][];
   #bufferedRowCount = 0;
   #bufferedBytes = 0;
@@ -34,9 +32,7 @@ export class ParquetOutput implements FileOutput {
     columns: readonly Pick<ResultColumn, 'name' | 'type'>[],
     zone: TimeZone,
     createdBy: string,
-    warn: (warning: SqlError) => void,
   ) {
-    this.#warn = warn;
     const names = new Set<string>();
     for (const { name } of columns) {
       if (names.has(name.toLowerCase())) throw sqlErrors.dupFieldName(name);
@@ -52,12 +48,15 @@ export class ParquetOutput implements FileOutput {
     this.#writer = new writing.ParquetWriter({ writer: this.#byteWriter, schema, createdBy });
   }
 
+  /** Throws 1292 for a date that is not in the calendar. */
   *encodeBatch({ length, columns }: Batch): Generator<Uint8Array> {
     for (let row = 0; row < length; row++) {
-      for (const [at, { toParquet }] of this.#columns.entries()) {
+      this.#rowCount++;
+      for (const [at, { element, toParquet }] of this.#columns.entries()) {
         const value: Datum = columns[at]!.values[row]!;
-        const written = value === null ? null : (toParquet(value) ?? null);
-        if (written === null && value !== null) this.#columnsWithInvalidDates.add(at);
+        const written = value === null ? null : toParquet(value);
+        if (written === undefined)
+          throw sqlErrors.dateNotForParquet(valueFormatterOf(columns[at]!.type)(value!), element.name, this.#rowCount);
         if (typeof written === 'string' || written instanceof Uint8Array) this.#bufferedBytes += written.length;
         else if (Array.isArray(written)) this.#bufferedBytes += written.length * ASSUMED_LIST_ELEMENT_BYTES;
         this.#values[at]!.push(written);
@@ -88,8 +87,6 @@ export class ParquetOutput implements FileOutput {
 
   *end(): Generator<Uint8Array> {
     yield* this.#writeRowGroup();
-    for (const at of this.#columnsWithInvalidDates)
-      this.#warn(sqlErrors.parquetFieldChanged(this.#columns[at]!.element.name, 'invalid dates became NULL'));
     void this.#writer.finish();
     yield this.#drainBytes();
   }

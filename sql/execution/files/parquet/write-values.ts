@@ -1,6 +1,5 @@
 /**
- * Maps MySQL types to Parquet types. Invalid dates (0000-00-00, 2024-02-00) become NULL. A TIME may be negative or
- * exceed a day, so it is written as a string.
+ * Maps MySQL types to Parquet types. A TIME may be negative or exceed a day, so it is written as a string.
  */
 
 import type { SchemaElement } from 'hyparquet-writer';
@@ -21,7 +20,7 @@ export interface ParquetColumn {
   readonly element: SchemaElement;
   /** The elements below a nested column, in depth-first order. */
   readonly descendants?: readonly SchemaElement[];
-  /** Returns undefined for NULL. */
+  /** Returns undefined for a date that Parquet cannot hold, such as 0000-00-00 or 2024-02-00. */
   toParquet(value: NonNullable<Datum>): unknown;
 }
 
