@@ -92,6 +92,7 @@ export type { RegionAdmin, RegionKv, RegionObserver, RegionSplit } from './rafts
 export type { SplitLimits } from './raftstore/split-checker.ts';
 export type { Store } from './raftstore/store.ts';
 export { StoreError } from './raftstore/store-error.ts';
+export { METADATA_TABLE_ID, OTHER_TABLE_ID, type TableCounter, TableTraffic } from './raftstore/table-traffic.ts';
 export type { RegionMessage, StoreTransport } from './raftstore/transport.ts';
 export { crc64 } from './raw/crc64.ts';
 export { localCompaction } from './server/compaction.ts';

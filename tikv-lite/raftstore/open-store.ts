@@ -47,6 +47,7 @@ import { type SnapshotPoint, StagingArea } from './snapshot/staging.ts';
 import { isReserveFile, keepReserve } from './start-reserve.ts';
 import { Store } from './store.ts';
 import { damagedStore, StoreError } from './store-error.ts';
+import type { TableTraffic } from './table-traffic.ts';
 import { noTransport, type StoreTransport } from './transport.ts';
 
 /** 3: `STORE` has a feature version. Releases that know no feature versions refuse this format. */
@@ -70,6 +71,7 @@ export interface StoreOptions {
   /** The limit on proposals in flight over all regions; beyond it, 'server-is-busy'. Default 100 MB. */
   readonly maxProposalBytes?: number | undefined;
   readonly observers?: readonly RegionObserver[];
+  readonly traffic?: TableTraffic | undefined;
   readonly transport?: StoreTransport;
   /** The features that the store may use; by default all. */
   readonly features?: ActiveFeatures | undefined;
@@ -211,6 +213,7 @@ async function openLockedDirectory(env: Env, options: StoreOptions, claimed: Loc
       transport: options.transport ?? noTransport,
       features: options.features ?? featuresAt(NEWEST_FEATURE_VERSION),
       observers: options.observers ?? [],
+      traffic: options.traffic,
       logger: options.logger,
       maxProposalBytes: options.maxProposalBytes,
       releaseLock,

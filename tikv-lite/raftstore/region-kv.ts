@@ -75,9 +75,12 @@ export interface RegionKv {
 
   /**
    * Records a read of `keys` pairs and `bytes` bytes, starting at the user key or raw key `from`, for statistics and
-   * load-based splits. A lock request counts as a read, because it also costs only the leader.
+   * load-based splits.
    */
   noteRead?(from: Key, keys: number, bytes: number, isRaw?: boolean): void;
+
+  /** Records a lock request that returns no data. For load balancing it is a read, as it also costs only the leader. */
+  noteLock?(from: Key, keys: number): void;
 
   /**
    * Deletes a range of engine keys on all replicas, in log order. Observers are not notified. Resolves when the leader's

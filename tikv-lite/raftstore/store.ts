@@ -48,6 +48,7 @@ import type { StoreContext } from './store-context.ts';
 import { StoreError } from './store-error.ts';
 import { type HealthObservation, StoreHealth } from './store-health.ts';
 import { StoreLoop } from './store-loop.ts';
+import type { TableTraffic } from './table-traffic.ts';
 import type { RegionMessage, StoreTransport } from './transport.ts';
 import { StoreRecovery } from './unsafe-recovery.ts';
 
@@ -67,6 +68,7 @@ export interface StoreDependencies {
   readonly divergedPeers: ReadonlyMap<RegionId, PeerId>;
   readonly transport: StoreTransport;
   readonly observers: readonly RegionObserver[];
+  readonly traffic?: TableTraffic | undefined;
   readonly logger: Logger | undefined;
   readonly maxProposalBytes?: number | undefined;
   readonly features: ActiveFeatures;
@@ -100,6 +102,7 @@ export class Store implements StoreContext, PeerHost<Peer> {
   readonly transport: StoreTransport;
   readonly logger: Logger | undefined;
   readonly observers: readonly RegionObserver[];
+  readonly traffic: TableTraffic | undefined;
   readonly peers = new PeerDirectory();
   readonly clock: ReplicaClock;
   readonly stale: StaleReplicas = new StaleReplicas(this);
@@ -132,6 +135,7 @@ export class Store implements StoreContext, PeerHost<Peer> {
     this.logger = parts.logger;
     this.#releaseLock = parts.releaseLock;
     this.observers = parts.observers;
+    this.traffic = parts.traffic;
     this.log = parts.log;
     const { maxProposalBytes } = parts;
     this.flow = new FlowControl({ monotonicMs: () => this.monotonicMs(), log: parts.log, maxProposalBytes });

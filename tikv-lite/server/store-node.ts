@@ -33,6 +33,7 @@ import type { RegionKv } from '../raftstore/region-kv.ts';
 import { SplitChecker, type SplitLimits } from '../raftstore/split-checker.ts';
 import type { Store } from '../raftstore/store.ts';
 import { StoreError } from '../raftstore/store-error.ts';
+import type { TableTraffic } from '../raftstore/table-traffic.ts';
 import { noTransport, type StoreTransport } from '../raftstore/transport.ts';
 import { ActivityMeter } from '../txn/activity-meter.ts';
 import type { DeadlockClient } from '../txn/deadlock-service.ts';
@@ -74,6 +75,8 @@ export interface StoreNodeOptions extends Omit<StoreOptions, 'bootstrap' | 'feat
   /** The time in which the store compares the replicas of all regions that it leads. The default, 0, means never. */
   readonly consistencyCheckSeconds?: number | undefined;
   readonly onFlow?: FlowListener | undefined;
+  /** Counts the reads and writes of each table and index. */
+  readonly traffic?: TableTraffic | undefined;
   /** The client for the deadlock detector. Without it, only deadlocks within this store are detected immediately. */
   readonly deadlocks?: DeadlockClient | undefined;
   /** The client that sends safe timestamps to other stores. Without it, their replicas cannot serve stale reads. */

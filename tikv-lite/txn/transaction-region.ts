@@ -211,12 +211,14 @@ export class TransactionRegion extends LeaderReads implements RegionService, Reg
   // Pessimistic locks.
 
   pessimisticLock(request: PessimisticLockRequest, waitMs: number): ValueOrPromise<PessimisticLockReply> {
-    this.#context.kv.noteRead?.(request.key, 1, 0);
+    const { kv } = this.#context;
+    if (request.returnValues && !request.shouldNotExist) kv.noteRead?.(request.key, 1, 0);
+    else kv.noteLock?.(request.key, 1);
     return this.#context.pessimistic.lock(request, waitMs);
   }
 
   pessimisticLockAll(request: PessimisticLockAllRequest): ValueOrPromise<OkOrFailed> {
-    for (const key of request.keys) this.#context.kv.noteRead?.(key, 1, 0);
+    for (const key of request.keys) this.#context.kv.noteLock?.(key, 1);
     return this.#context.pessimistic.lockAll(request);
   }
 
@@ -229,7 +231,7 @@ export class TransactionRegion extends LeaderReads implements RegionService, Reg
 
   lockRanges(request: RangeLockRequest, waitMs: number): ValueOrPromise<RangeLockReply> {
     const first = request.locks[0]?.range.start ?? request.intents[0];
-    if (first !== undefined) this.#context.kv.noteRead?.(first, request.locks.length + request.intents.length, 0);
+    if (first !== undefined) this.#context.kv.noteLock?.(first, request.locks.length + request.intents.length);
     return this.rangeLocks.lock(request, waitMs);
   }
 

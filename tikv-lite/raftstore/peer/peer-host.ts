@@ -12,6 +12,7 @@ import type { MergeState } from '../merging.ts';
 import type { ApplyState } from '../region.ts';
 import type { RegionObserver } from '../region-kv.ts';
 import type { StoreHealth } from '../store-health.ts';
+import type { TableTraffic } from '../table-traffic.ts';
 import type { StoreTransport } from '../transport.ts';
 import type { WriteThrottle } from '../write-throttle.ts';
 
@@ -21,6 +22,7 @@ export interface PeerHost<P> {
   readonly features: ActiveFeatures;
   readonly engine: KvReader;
   readonly observers: readonly RegionObserver[];
+  readonly traffic?: TableTraffic | undefined;
   readonly transport: Pick<StoreTransport, 'failureDetector'>;
   readonly flow: FlowControl;
   readonly health: StoreHealth;

@@ -31,9 +31,15 @@ export class PeerStatistics {
   noteRead(from: Key, keys: number, bytes: number, isRaw: boolean): void {
     this.flow.noteRead(keys, bytes);
     this.#load.noteRead(from, keys, bytes, isRaw);
+    if (!isRaw) this.#host.traffic?.noteRead(from, keys);
   }
 
-  /** Records an applied write. Only a leader samples its keys. */
+  noteLock(from: Key, keys: number): void {
+    this.flow.noteRead(keys, 0);
+    this.#load.noteRead(from, keys, 0, false);
+  }
+
+  /** Records an applied write. Only a leader samples and counts its keys. */
   noteWritten(operations: readonly WriteOperation[], isLeader: boolean): void {
     const keys = keyCountOf(operations);
     let bytes = 0;
@@ -42,7 +48,9 @@ export class PeerStatistics {
       else bytes += operation.key.length + (operation.kind === 'put' ? operation.value.length : 0);
     }
     this.flow.noteWritten(keys, bytes);
-    if (isLeader) this.#load.noteWrite(operations, keys, bytes);
+    if (!isLeader) return;
+    this.#load.noteWrite(operations, keys, bytes);
+    this.#host.traffic?.noteWritten(operations);
   }
 
   takeFlow(): SampledFlow | undefined {

@@ -207,6 +207,10 @@ export class Peer implements RegionAdmin, PeerView {
     this.statistics.noteRead(from, keys, bytes, isRaw);
   }
 
+  noteLock(from: Key, keys: number): void {
+    this.statistics.noteLock(from, keys);
+  }
+
   propose(operations: readonly WriteOperation[], onApplied?: () => void): Promise<void> {
     const { tracer } = this.#host;
     if (tracer?.carried() === undefined) return this.proposals.write(operations, onApplied);
