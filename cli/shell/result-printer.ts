@@ -1,10 +1,11 @@
 /** Prints the response to a statement: its result sets in the chosen format, and a summary line for each. */
 
+import { resultDecoderOf } from '../../engine/index.ts';
 import type { Format } from './format-names.ts';
 import type { Output } from './output.ts';
 import type { QueryEvent } from './query-events.ts';
 import { FORMATTERS, type ResultFormatter } from './result-formats.ts';
-import { columnOf, decoderOf } from './result-values.ts';
+import { columnOf } from './result-values.ts';
 
 export interface PrintOptions {
   readonly format: Format;
@@ -48,7 +49,7 @@ export async function printResults(
           ...options,
           breaksLines: output.isTerminal,
         });
-        decoders = event.fields.map(decoderOf);
+        decoders = event.fields.map(resultDecoderOf);
         rowCount = 0;
       } else if (event.kind === 'rows') {
         rowCount += event.rows.length;

@@ -4,11 +4,11 @@ import type { Readable } from 'node:stream';
 import type { Connection as CoreConnection, ResultSetHeader } from 'mysql2';
 import type { Connection } from 'mysql2/promise';
 import { recoverWith, withResolvers } from '../../base/index.ts';
+import { resultDecoderOf } from '../../engine/index.ts';
 import { quoteIdentifier } from '../../parser/index.ts';
 import { encodeStatement, logIn } from './log-in.ts';
 import type { LoginFlags } from './login-flags.ts';
 import { pingStatus, type QueryEvent, queryEvents, type RawRow } from './query-events.ts';
-import { decoderOf } from './result-values.ts';
 
 export interface ServerError extends Error {
   readonly errno?: number;
@@ -163,7 +163,7 @@ export class ServerSession {
     const rows: string[][] = [];
     let decoders: ((value: Buffer) => string)[] = [];
     for await (const event of this.run(sql)) {
-      if (event.kind === 'columns') decoders = event.fields.map(decoderOf);
+      if (event.kind === 'columns') decoders = event.fields.map(resultDecoderOf);
       if (event.kind !== 'rows') continue;
       for (const row of event.rows) rows.push(row.map((value, i) => (value === null ? '' : decoders[i]!(value))));
     }

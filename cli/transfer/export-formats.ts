@@ -2,10 +2,11 @@
 
 import { isUtf8 } from 'node:buffer';
 import type { FieldPacket } from 'mysql2';
+import { resultDecoderOf } from '../../engine/index.ts';
 import { quoteForMessage } from '../../importer/index.ts';
 import type { RawRow } from '../shell/query-events.ts';
 import { FORMATTERS } from '../shell/result-formats.ts';
-import { columnOf, decoderOf } from '../shell/result-values.ts';
+import { columnOf } from '../shell/result-values.ts';
 import { type CsvOptions, csvFormatter, type Refuse } from './export-csv.ts';
 
 export interface Encoder {
@@ -18,7 +19,7 @@ type TextFormat = 'csv' | 'json' | 'jsonl';
 const YEAR_TYPE = 13;
 
 function valueReader(format: TextFormat, field: FieldPacket, at: number, refuse: Refuse): (value: Buffer) => string {
-  const decode = decoderOf(field);
+  const decode = resultDecoderOf(field);
   const { kind } = columnOf(field);
   // The YEAR 0000 differs from the number 0, which is the year 2000.
   const keepsZeros = format === 'csv' || field.columnType === YEAR_TYPE;
