@@ -18,6 +18,7 @@ import {
   type SchemaRecords,
 } from './gateway-records.ts';
 import { deleteGatewayRpcs } from './gateway-rpc.ts';
+import { LostGateways } from './lost-gateways.ts';
 
 /** How often a waiting gateway polls for acknowledgements. */
 export const ACKNOWLEDGEMENT_POLL_MS = 10;
@@ -27,6 +28,7 @@ const MAX_OUTAGE_WAIT_MS = 60_000;
 export class Membership {
   readonly gatewayId: string;
   readonly features = new ClusterGatewayFeatures(() => this.gateways());
+  readonly lost = new LostGateways();
   readonly #env: Env;
   readonly #storage: Storage;
   #isClosed = false;
@@ -53,6 +55,7 @@ export class Membership {
     const ts = await this.#storage.currentTs();
     const reader = this.#storage.snapshot(ts);
     const records = await readSchemaRecords(reader);
+    this.lost.observe(ts, records.gateways);
     await this.features.refresh(reader, records.gateways.values());
     return { ts, records };
   }

@@ -156,6 +156,10 @@ export class ClusterGatewayGroup implements GatewayGroup, HttpPeers {
     });
   }
 
+  lostGateways(): readonly string[] {
+    return this.#cluster.membership.lost.addresses;
+  }
+
   async slowStatements(): Promise<readonly OnInstance<SlowStatement>[]> {
     const lists = await this.#broadcast<readonly SlowStatement[]>({ kind: 'slow-statements' });
     return lists.flatMap(([instance, list]) => list.map((entry) => ({ ...entry, instance })));

@@ -102,6 +102,8 @@ export interface GatewayGroup {
   replicas(): ValueOrPromise<readonly RegisteredReplica[]>;
   /** Returns each server's report. For one that does not respond, only the address is known. */
   reports(request?: DetailRequest): Promise<readonly MemberReport[]>;
+  /** Returns the client addresses of the gateways that have died recently and are no longer registered. */
+  lostGateways(): readonly string[];
   /** Returns the most recent slow statements of each server. */
   slowStatements(): Promise<readonly OnInstance<SlowStatement>[]>;
   /** Returns the timestamp that orders a replica's new connection among those to other gateways, if there are any. */

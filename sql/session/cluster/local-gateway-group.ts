@@ -20,6 +20,7 @@ export function localGatewayGroup({ address, processes, replicas, members, logs 
     otherDeadlocks: () => [],
     replicas: () => replicas.registered(),
     reports: async (request) => (members === undefined ? [] : [{ ...(await members.own(request)), instance: address }]),
+    lostGateways: () => [],
     slowStatements: async () => (await logs.slow.statements()).map((entry) => ({ instance: address, ...entry })),
     replicaStartTs: () => undefined,
     announceReplica: async () => undefined,
