@@ -98,6 +98,11 @@ export const CI = [
   script('upgrade', 4.5, 'test:upgrade', ALONE),
   script('chaos-nodes', 2.5, 'test:chaos --nodes --rounds 6 --seed 1', ALONE),
   script('chaos-cluster-short', 1.5, 'test:chaos --cluster --binlogs 2 --rounds 2 --seed 5', ALONE),
+  files('dashboard', 2, ['dashboard/browser/', ...except(['playground'])], {
+    alone: true,
+    installs: true,
+    env: { SHOAL_TEST_DEPLOYMENT: 'three nodes' },
+  }),
   script('cdc', 2.5, 'test:ecosystem cdc mysql-gtid debezium canal --seed 1'),
   script('package', 4.5, 'test:package', { testsManual: true }),
   script('copies', 2, 'test:ecosystem copies --schemas 4 --seed 1'),

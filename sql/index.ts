@@ -63,6 +63,7 @@ export {
 } from './protocol/mysql/client-origin.ts';
 export { isLoopbackAddress } from './protocol/mysql/ip-address.ts';
 export { boundBytes, boundText } from './protocol/mysql/messages/bound-parameters.ts';
+export { shellFormatterOf } from './protocol/mysql/messages/shown-values.ts';
 export { MySqlServer } from './protocol/mysql/mysql-server.ts';
 export { QueryStatistics } from './protocol/mysql/query-statistics.ts';
 export {
@@ -172,8 +173,10 @@ export {
   type SessionStatus,
   sessionStatusOf,
 } from './session/dispatch/session-status.ts';
+export { MAX_SUMMARY_SAMPLE_CHARACTERS } from './session/monitoring/limits.ts';
 export { lockText, tablesById } from './session/monitoring/locks/lock-text.ts';
 export type { TransactionReport } from './session/monitoring/locks/transaction-reports.ts';
+export type { StatementSummary } from './session/monitoring/statement-summaries.ts';
 export type { BinlogDumpReader } from './session/replication/binlog-reader.ts';
 export { relayRange } from './session/replication/channels/relay-records.ts';
 export { filterStatementText } from './session/replication/selection/selected-statement.ts';

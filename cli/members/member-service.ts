@@ -144,7 +144,7 @@ async function reportOf(
   const { clock, security, logger } = links;
   const channel = new GrpcChannel({ address: place.instance, clock, security });
   const request = memberinfo.ReportRequest.create({
-    ...wanted,
+    topic: wanted?.topic ?? '',
     sinceMs: BigInt(wanted?.sinceMs ?? 0),
     type: place.type,
   });

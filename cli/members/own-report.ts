@@ -27,7 +27,7 @@ export async function localMemberReport(
   request: DetailRequest | undefined,
 ): Promise<MemberReport> {
   const isKnown = request !== undefined && Object.hasOwn(topics, request.topic);
-  const details = isKnown ? await topics[request.topic]?.(request.sinceMs) : undefined;
+  const details = isKnown ? await topics[request.topic]?.(request.sinceMs, request.argument) : undefined;
   return {
     ...place,
     version,

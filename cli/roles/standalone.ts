@@ -48,6 +48,7 @@ async function openStoreFiles(
       schedule: scheduleOf(config),
       ...storeOptionsOf(process),
       onFlow: heat.record,
+      traffic: heat.traffic,
       ...(engine && { openEngine: async () => engine }),
     }),
   );

@@ -118,6 +118,7 @@ export async function openStoreComponent(
     isTikvOnly: server.grpc.isTikvOnly,
     consistencyCheckSeconds: settings['consistency-check-interval-s'],
     onFlow: heat.record,
+    traffic: heat.traffic,
     observers: [leaderChanges],
   });
   opened.add(node);

@@ -51,6 +51,11 @@ export const timestampText = format((ms) => {
     : `${date.toLocaleDateString('en-US', { month: 'short', day: 'numeric' })} ${clockTime(ms)}`;
 });
 
+/** Gives a time of the browser's clock with its age. */
+export function ageText(ms: number): string {
+  return `${timestampText(ms)}, ${duration(1000 * Math.max(1, Math.round((Date.now() - ms) / 1000)))} ago`;
+}
+
 export function plural(number: number, noun: string): string {
   return `${count(number)} ${noun}${number === 1 ? '' : 's'}`;
 }

@@ -37,12 +37,48 @@ export function useObservable<T>(shared: Shared<T>): T {
   return shared.value;
 }
 
-/** The part of the URL after `#`, which selects the view. */
-export const route = new Shared(location.hash.slice(1));
-addEventListener('hashchange', () => route.set(location.hash.slice(1)));
+/** The part of the URL after `#`, such as `heat?kind=writes`. It keeps the view and its settings. */
+const address = new Shared(location.hash.slice(1));
+addEventListener('hashchange', () => address.set(location.hash.slice(1)));
 
-/** The time span of the graphs and the heat map. */
-export const spanMinutes = new Shared(15);
+function parseAddress(text: string): readonly [route: string, settings: URLSearchParams] {
+  const [route = '', ...query] = text.split('?');
+  return [route, new URLSearchParams(query.join('?'))];
+}
+
+function hashOf(route: string, settings: URLSearchParams): string {
+  return `#${route}${settings.size === 0 ? '' : `?${settings}`}`;
+}
+
+export function useRoute(): string {
+  return parseAddress(useObservable(address))[0];
+}
+
+/** Returns the link to another view, which takes over the settings that are named. */
+export function linkTo(route: string, ...kept: readonly string[]): string {
+  const [, settings] = parseAddress(address.value);
+  return hashOf(route, new URLSearchParams([...settings].filter(([name]) => kept.includes(name))));
+}
+
+/** Like `useState`, for a value in the address. It is '' by default, and a change adds nothing to the history. */
+export function useSetting(name: string): readonly [value: string, set: (value: string) => void] {
+  const set = (value: string): void => {
+    const [route, settings] = parseAddress(address.value);
+    if (value === '') settings.delete(name);
+    else settings.set(name, value);
+    location.replace(hashOf(route, settings));
+    address.set(location.hash.slice(1));
+  };
+  return [parseAddress(useObservable(address))[1].get(name) ?? '', set];
+}
+
+export const SPANS_MINUTES = [5, 15, 60] as const;
+
+/** Returns the time span of the graphs and the heat map. */
+export function useSpanMinutes(): number {
+  const [setting] = useSetting('minutes');
+  return SPANS_MINUTES.find((minutes) => minutes === Number(setting)) ?? 15;
+}
 
 /** The text in the console's editor. */
 export const consoleDraft = new Shared('');

@@ -3,6 +3,10 @@
  * nothing, because the browser code is compiled separately.
  */
 
+/** The rows that a list shows. A longer list is sent as the top rows by each column that it can be sorted by. */
+export const LIST_ROWS = 100;
+export const LARGEST_TABLES = 20;
+
 export type Role = 'server' | 'gateway' | 'pd' | 'store' | 'binlog' | 'columnar';
 
 export interface MemoryPart {
@@ -15,6 +19,8 @@ export interface Member {
   readonly role: Role;
   readonly address: string;
   readonly statusAddress: string;
+  /** The address of the node whose process runs this role. The CPU and the memory are then those of the node. */
+  readonly node: string | null;
   /** `Up`, `Down`, another of PD's store states, or `Unknown` if the process cannot be asked. */
   readonly state: string;
   readonly version: string;
@@ -59,6 +65,10 @@ export interface Status {
   readonly nowMs: number;
   /** The CSRF token that POST requests send back. */
   readonly token: string;
+  /** The user of basic authentication, or null for a local browser that needs none. */
+  readonly user: string | null;
+  /** The address of this gateway among the members. */
+  readonly gateway: string;
   /** The MySQL port of this gateway. */
   readonly host: string;
   readonly port: number;
@@ -67,7 +77,8 @@ export interface Status {
   readonly nodes: readonly { readonly address: string; readonly isDown: boolean }[];
   /** TiKV's stores and PD members do not report their load to Shoal. */
   readonly isTikv: boolean;
-  readonly load: Load;
+  /** Null if a gateway's share of it is unknown. */
+  readonly load: Load | null;
 }
 
 export interface Series {
@@ -106,12 +117,19 @@ export interface TableSize {
   readonly bytes: number;
 }
 
+export interface StatementText {
+  readonly text: string;
+  /** A statement that was cut cannot be explained. */
+  readonly isCut: boolean;
+}
+
 export interface Digest {
+  readonly id: string;
   readonly database: string | null;
   /** Null for the statements beyond the limit on digests. */
   readonly text: string | null;
   /** One statement with this digest. Null if it may hold a password. */
-  readonly sample: string | null;
+  readonly sample: StatementText | null;
   readonly count: number;
   readonly errors: number;
   readonly totalMs: number;
@@ -127,6 +145,7 @@ export interface Digest {
 
 /** The latest failure of a digest. */
 export interface FailedStatement {
+  readonly id: string;
   readonly database: string | null;
   readonly digest: string | null;
   /** Null if it may hold a password. */
@@ -140,6 +159,10 @@ export interface FailedStatement {
 export interface Statements {
   readonly digests: readonly Digest[];
   readonly failures: readonly FailedStatement[];
+  readonly matchingDigests: number;
+  readonly matchingFailures: number;
+  /** The gateways whose statements are missing. */
+  readonly unreported: readonly string[];
   /** The lists are empty because the visitor may not read them. */
   readonly isHidden?: true;
 }
@@ -149,7 +172,7 @@ export interface SlowQuery {
   readonly gateway: string;
   readonly account: string;
   readonly database: string;
-  readonly statement: string;
+  readonly statement: StatementText;
   readonly tookMs: number;
   readonly rowsExamined: number;
   readonly rowsSent: number;
@@ -159,6 +182,8 @@ export interface SlowQueries {
   readonly isLogOn: boolean;
   readonly thresholdMs: number;
   readonly queries: readonly SlowQuery[];
+  readonly matching: number;
+  readonly unreported: readonly string[];
 }
 
 export interface RunningStatement {
@@ -194,10 +219,29 @@ export interface Activity {
   readonly running: readonly RunningStatement[];
   readonly waits: readonly LockWait[];
   readonly idle: readonly OpenTransaction[];
+  /** The lengths of the lists before they were cut. */
+  readonly counts: Readonly<Record<'running' | 'waits' | 'idle', number>>;
+}
+
+/** Keys per second, over the time that is known. */
+export interface Rates {
+  readonly mean: number;
+  /** The highest column, and the last. */
+  readonly peak: number;
+  readonly latest: number;
+}
+
+export interface TableLoad {
+  readonly table: string;
+  /** '' for the rows. */
+  readonly index: string;
+  /** `total` is the number of keys. */
+  readonly reads: Rates & { readonly total: number };
+  readonly writes: Rates & { readonly total: number };
 }
 
 export interface HeatRow {
-  /** The keys of the row, such as `4,096 – 8,191`. Empty if the row is the whole table or index. */
+  /** The keys of the row, such as `4,096 – 8,191`. Empty if they are unknown or hidden. */
   readonly range: string;
   /** Keys per second in each column. */
   readonly reads: readonly number[];
@@ -215,6 +259,15 @@ export interface HeatMap {
   readonly startMs: number;
   readonly columnMs: number;
   readonly columns: number;
+  /** The time within the span for which stores have counts. */
+  readonly knownMs: number;
+  /** The stores whose recent load is unknown. */
+  readonly unreported: readonly string[];
+  /** Whether stores had so many busy tables that they counted some of them together. */
+  readonly hasOther: boolean;
+  /** The top by each rate, among `matchingTables`. */
+  readonly tables: readonly TableLoad[];
+  readonly matchingTables: number;
   readonly groups: readonly HeatGroup[];
 }
 
@@ -309,15 +362,26 @@ export interface ResultSet {
   readonly isTruncated: boolean;
 }
 
-export interface QueryOutcome {
+export interface SessionState {
+  readonly database: string | null;
+  readonly inTransaction: boolean;
+  /** Whether it holds locks of LOCK TABLES, FLUSH TABLES WITH READ LOCK or GET_LOCK. */
+  readonly hasLocks: boolean;
+  readonly isRunning: boolean;
+}
+
+export interface QueryOutcome extends SessionState {
   readonly results: readonly ResultSet[];
   /** The number of results that were left out because of the console's limits. */
   readonly omittedResults: number;
   /** The error that ended the statements after those in `results`. */
   readonly error: string | null;
+  /** The line of the first statement that an error or a cancellation kept from running. */
+  readonly stoppedAtLine: number | null;
+  readonly isCancelled: boolean;
+  /** Whether a transaction was rolled back without a ROLLBACK, as after a deadlock. */
+  readonly hasLostTransaction: boolean;
   readonly tookMs: number;
-  readonly database: string | null;
-  readonly inTransaction: boolean;
 }
 
 export interface Plan {
@@ -329,9 +393,12 @@ export interface Plan {
 
 export interface SchemaObject {
   readonly name: string;
-  /** The type of a column, or the kind of a table. */
+  /** The type of a column, or `view`, `procedure` or `function`. */
   readonly detail: string;
 }
+
+/** A level of the schema browser is sent with one more object than this if it has more. */
+export const MAX_SCHEMA_OBJECTS = 2000;
 
 /** The responses of `GET api/NAME`. */
 export interface ApiResponses {
@@ -353,14 +420,19 @@ export interface Actions {
     { readonly session: string; readonly account: string },
   ];
   readonly logout: [object, object];
-  readonly query: [{ readonly sql: string }, QueryOutcome];
-  readonly cancel: [object, object];
-  /** Lists the databases, the tables of a database, or the columns of a table. */
+  /** Does not count as a use of the session, so it does not put off the idle limit. */
+  readonly session: [object, SessionState];
+  /** `run` names one click, so that a request that arrives twice, or after its cancellation, runs nothing. */
+  readonly query: [{ readonly sql: string; readonly run?: string }, QueryOutcome];
+  readonly cancel: [{ readonly run?: string | undefined }, object];
+  /** Lists the databases, the tables and routines of a database, or the columns of a table. */
   readonly schema: [{ readonly database?: string; readonly table?: string }, readonly SchemaObject[]];
   readonly plan: [{ readonly database: string | null; readonly sql: string }, Plan];
 }
 
 export const TOKEN_HEADER = 'x-shoal-token';
 export const SESSION_HEADER = 'x-shoal-session';
+/** The user name with which the page replaces the browser's basic authentication. It has no password. */
+export const NOBODY = 'logged-out';
 /** The status of a response that asks for the dashboard's own login. A 401 would open the browser's password dialog. */
 export const LOGIN_REQUIRED = 428;

@@ -53,7 +53,7 @@ export function nodesDownProblem(condition: 'majority-down' | 'node-down', nodes
   );
 }
 
-function hostOf(address: string): string {
+export function hostOf(address: string): string {
   return address.slice(0, address.lastIndexOf(':'));
 }
 

@@ -3,12 +3,13 @@
 import { HTTPException } from 'hono/http-exception';
 import { type FieldType, fieldTypes } from '../../engine/index.ts';
 import { type BoundParameter, boundText, CapturingWriter, type ClientSession, resultOf } from '../../sql/index.ts';
-import type { Plan, SchemaObject } from '../reports/api.ts';
+import { MAX_SCHEMA_OBJECTS, type Plan, type SchemaObject } from '../reports/api.ts';
 
 const EXPLAINABLE = /^(\(|select\b|with\b|table\b|insert\b|replace\b|update\b|delete\b)/i;
 /** White space and comments, except those that MySQL executes. */
 const LEADING_COMMENT = /^(\s+|\/\*(?!!)[\s\S]*?\*\/|(--\s|#).*)/;
-const MAX_SCHEMA_OBJECTS = 2000;
+const ROUTINES_SQL = `SELECT ROUTINE_NAME, LOWER(ROUTINE_TYPE) FROM information_schema.ROUTINES WHERE ROUTINE_SCHEMA = ?
+  ORDER BY 1, 2`;
 
 function withoutLeadingComments(sql: string): string {
   let text = sql;
@@ -49,7 +50,7 @@ export async function planOf(session: ClientSession, database: string | null, sq
   return { tree: rows[0]?.[0] ?? '', hasPlaceholders };
 }
 
-/** Lists the databases, tables or columns that the account may see. */
+/** Lists the databases, the tables and routines, or the columns that the account may see. */
 export async function schemaObjects(
   session: ClientSession,
   database?: string,
@@ -62,8 +63,10 @@ export async function schemaObjects(
     `SELECT COLUMN_NAME, CONCAT(COLUMN_TYPE, IF(COLUMN_KEY = 'PRI', ', key', '')) FROM information_schema.COLUMNS
       WHERE TABLE_SCHEMA = ? AND TABLE_NAME = ? ORDER BY ORDINAL_POSITION`,
   ][names.length];
-  const rows = await execute(session, `${query} LIMIT ${MAX_SCHEMA_OBJECTS}`, () => names.map(boundText));
-  return rows.map(([name = '', detail = '']) => ({ name, detail }));
+  const list = (sql = ''): ReturnType<typeof execute> =>
+    execute(session, `${sql} LIMIT ${MAX_SCHEMA_OBJECTS + 1}`, () => names.map(boundText));
+  const rows = [...(await list(query)), ...(names.length === 1 ? await list(ROUTINES_SQL) : [])];
+  return rows.slice(0, MAX_SCHEMA_OBJECTS + 1).map(([name = '', detail = '']) => ({ name, detail }));
 }
 
 export async function kill(session: ClientSession, target: 'QUERY' | 'CONNECTION', id: number): Promise<void> {

@@ -1,9 +1,15 @@
 /** Collects the results of the console's statements as text, up to fixed limits. */
 
-import { detachString } from '../../base/index.ts';
-import { type Batch, type Datum, type FieldType, valueFormatterOf } from '../../engine/index.ts';
-import type { OkResult, ResultColumn, ResultWriter } from '../../sql/index.ts';
+import { type Batch, type Datum, takeCodePoints } from '../../engine/index.ts';
+import {
+  type ClientSession,
+  type OkResult,
+  type ResultColumn,
+  type ResultWriter,
+  shellFormatterOf,
+} from '../../sql/index.ts';
 import type { ResultSet } from '../reports/api.ts';
+import { cutText } from '../reports/lists.ts';
 
 export const MAX_RESULT_ROWS = 1000;
 const MAX_RESULTS = 20;
@@ -11,15 +17,18 @@ const MAX_VALUE_CHARACTERS = 4096;
 /** The limit for all values of one request. An empty value counts as one character. */
 const MAX_TOTAL_CHARACTERS = 2 << 20;
 
+type ResultCharset = ReturnType<ClientSession['resultCharset']>;
 type Mutable<T> = { -readonly [Field in keyof T]: T[Field] };
 
-function formatter(type: FieldType): (value: NonNullable<Datum>) => string {
-  const text = valueFormatterOf(type);
-  return (value) => {
-    const isBinary = value instanceof Uint8Array && type.vector === undefined && type.charset.name === 'binary';
-    const shown = isBinary ? `0x${Buffer.from(value.subarray(0, MAX_VALUE_CHARACTERS)).toString('hex')}` : text(value);
-    return shown.length > MAX_VALUE_CHARACTERS ? `${detachString(shown.slice(0, MAX_VALUE_CHARACTERS))}…` : shown;
+function formatter(column: ResultColumn, charset: ResultCharset): (value: NonNullable<Datum>) => string {
+  const text = shellFormatterOf(column, charset);
+  // A value is shortened first, because it may have a gigabyte. One more character remains, so that the cut is marked.
+  const startOf = (value: NonNullable<Datum>): NonNullable<Datum> => {
+    if (column.type.class === 'string') return takeCodePoints(value as string, MAX_VALUE_CHARACTERS + 1);
+    const isBytes = value instanceof Uint8Array && column.type.class === 'bytes' && column.type.vector === undefined;
+    return isBytes ? value.subarray(0, MAX_VALUE_CHARACTERS) : value;
   };
+  return (value) => cutText(text(startOf(value)), MAX_VALUE_CHARACTERS);
 }
 
 /** Rows beyond the limits are discarded. The statement still runs to its end, so its effects are complete. */
@@ -29,6 +38,11 @@ export class BoundedResults implements ResultWriter {
   #current: (Mutable<ResultSet> & { rows: (string | null)[][] }) | undefined;
   #formatters: readonly ReturnType<typeof formatter>[] = [];
   #totalCharacters = 0;
+  readonly #charset: () => ResultCharset;
+
+  constructor(charset: () => ResultCharset) {
+    this.#charset = charset;
+  }
 
   ok({ affectedRows, warnings }: OkResult): void {
     this.#add({ columns: [], rows: [], affectedRows, warnings, isTruncated: false });
@@ -39,7 +53,7 @@ export class BoundedResults implements ResultWriter {
       name,
       isNumber: ['int', 'real', 'decimal'].includes(type.class),
     }));
-    this.#formatters = columns.map(({ type }) => formatter(type));
+    this.#formatters = columns.map((column) => formatter(column, this.#charset()));
     this.#current = { columns: described, rows: [], affectedRows: 0, warnings: 0, isTruncated: false };
   }
 

@@ -3,7 +3,7 @@
 import { type BackupHealth, backupHealth, UNKNOWN_BACKUP_HEALTH, withBackupProblems } from '../../backup/index.ts';
 import { defined, type Env, messageOf, reportIfBug } from '../../base/index.ts';
 import { healthOf, type Problem, problem } from '../../pd/index.ts';
-import { type DetailRequest, type MemberReport, type SqlLayer, tablesById } from '../../sql/index.ts';
+import type { DetailRequest, MemberReport, SqlLayer } from '../../sql/index.ts';
 import type { HeatMap, History, Member, Status } from '../reports/api.ts';
 import type { HeatSnapshot } from '../reports/heat-history.ts';
 import { LastKnownValue, type RefreshResult } from '../reports/last-known.ts';
@@ -12,10 +12,11 @@ import { groupByNode, nodesIn } from '../reports/nodes.ts';
 import { PdObserver } from '../reports/pd-health.ts';
 import type { MetricReport, Sample } from '../reports/samples.ts';
 import { historyOf, loadOf } from './graphs.ts';
-import { type HeatAccess, heatMapOf } from './heat-map.ts';
+import { type HeatRequest, heatMapOf } from './heat-map.ts';
 import { MemberHistories } from './member-reports.ts';
 import { TtlCachedResult } from './shared-result.ts';
-import { memberOf, roleOf } from './topology.ts';
+import { TableNames } from './table-names.ts';
+import { lostGatewayReport, memberOf, placedOnNodes, roleOf } from './topology.ts';
 
 const REPORTS_TTL_MS = 2000;
 /** Longer than the time after which a request gives up on one unresponsive gateway. */
@@ -38,7 +39,8 @@ export class ClusterMonitor {
   readonly #gateways: LastKnownValue<readonly MemberReport[]>;
   readonly #backupHealth: LastKnownValue<BackupHealth>;
   readonly #status: TtlCachedResult<ClusterSnapshot>;
-  readonly #heatMapRefresh: TtlCachedResult<unknown>;
+  readonly #heatMapRefresh: TtlCachedResult<readonly MemberReport[]>;
+  readonly #tableNames: TableNames;
   /** Shown while the cluster does not respond. */
   #lastMembers: Status['members'] = [];
 
@@ -46,6 +48,7 @@ export class ClusterMonitor {
     this.#env = env;
     this.#sql = sql;
     this.#isCluster = sql.catalog.isShared;
+    this.#tableNames = new TableNames(sql.catalog);
     this.#pd = new PdObserver(defined(sql.context.cluster, 'a server with a dashboard has a PD'), env.timers);
     this.#gateways = new LastKnownValue<readonly MemberReport[]>(env.timers, GATEWAY_REPORTS_TIMEOUT_MS, []);
     this.#backupHealth = new LastKnownValue(env.timers, GATEWAY_REPORTS_TIMEOUT_MS, UNKNOWN_BACKUP_HEALTH);
@@ -60,7 +63,7 @@ export class ClusterMonitor {
         found: [problem('server-unavailable', `The members are shown as last seen: ${messageOf(error)}`)],
         members: this.#lastMembers.map(withUnknownState),
         reports: [],
-        load: loadOf([]),
+        load: null,
       }),
     );
     const failure = await ownFailure;
@@ -93,10 +96,16 @@ export class ClusterMonitor {
     );
   }
 
-  async heat(spanMs: number, access: HeatAccess): Promise<HeatMap> {
-    await this.#heatMapRefresh.get();
-    const rounds = this.#heatMapHistories.members.flatMap(({ entries }) => entries);
-    return heatMapOf(rounds, tablesById(this.#sql.catalog.snapshot()), this.#env.clock.nowMs(), spanMs, access);
+  async heat(request: Omit<HeatRequest, 'nowMs'>): Promise<HeatMap> {
+    const reports = (await this.#heatMapRefresh.get()).filter(({ type }) => type === 'tikv' || !this.#isCluster);
+    const histories = new Map(this.#heatMapHistories.members.map(({ instance, entries }) => [instance, entries]));
+    // A store that has left the cluster still has its history, but nothing more is expected of it.
+    const stores = [...new Set([...reports.map(({ instance }) => instance), ...histories.keys()])].map((address) => {
+      const report = reports.find(({ instance }) => instance === address);
+      const state = report === undefined ? 'removed' : report.details === undefined ? 'silent' : 'current';
+      return { address, state, rounds: histories.get(address) ?? [] } as const;
+    });
+    return heatMapOf(stores, this.#tableNames, { ...request, nowMs: this.#env.clock.nowMs() });
   }
 
   async #collectStatus(): Promise<ClusterSnapshot> {
@@ -109,7 +118,9 @@ export class ClusterMonitor {
         context.members?.others(request),
       ]);
       listError = gateways.error;
-      return [...gateways.value, ...others];
+      const isListed = (address: string): boolean => gateways.value.some(({ instance }) => instance === address);
+      const lost = context.gateways.lostGateways().filter((address) => !isListed(address));
+      return [...gateways.value, ...lost.map(lostGatewayReport), ...others];
     };
     const [reports, pd, backup] = await Promise.all([
       this.#samples.update(this.#env.clock.nowMs(), collect, (details) => (details as MetricReport).samples),
@@ -122,12 +133,15 @@ export class ClusterMonitor {
     if (listError !== undefined) {
       found.push(problem('status-incomplete', `The other gateways cannot be asked: ${listError.message}`));
       const unheard = this.#lastMembers.filter(
-        ({ role, address }) => role === 'gateway' && address !== context.address,
+        ({ role, address }) =>
+          role === 'gateway' && !members.some((one) => one.role === role && one.address === address),
       );
       members.push(...unheard.map(withUnknownState));
     }
-    this.#lastMembers = members.sort((a, b) => a.address.localeCompare(b.address));
-    return { found, reports, members, load: loadOf(reports.flatMap((report) => metricsOf(report)?.current ?? [])) };
+    const placed = placedOnNodes(members, nodesIn(reports), this.#lastMembers);
+    this.#lastMembers = placed.sort((a, b) => a.address.localeCompare(b.address));
+    const load = listError === undefined ? loadOf(reports.flatMap((report) => metricsOf(report)?.current ?? [])) : null;
+    return { found, reports, members: placed, load };
   }
 
   /** Gateways reach each other through the stores, so during an outage there is only this gateway's report. */
@@ -139,7 +153,7 @@ export class ClusterMonitor {
     return { value: own === undefined ? [] : [{ ...own, instance: context.address }], error: all.error };
   }
 
-  #collectHeatMapSamples(): Promise<unknown> {
+  #collectHeatMapSamples(): Promise<readonly MemberReport[]> {
     const { context } = this.#sql;
     const collect = async (sinceMs: number): Promise<readonly MemberReport[]> => {
       const request = { topic: 'heat', sinceMs };

@@ -3,9 +3,8 @@
  * login's random id in a header. A cookie would also be sent to the host's other ports, and with cross-site requests.
  */
 
-import { HTTPException } from 'hono/http-exception';
-import { type Env, PeriodicTask, randomHex, reportIfBug, withResource } from '../../base/index.ts';
-import { SqlError, sqlErrors } from '../../engine/index.ts';
+import { type Env, PeriodicTask, randomHex, withResource } from '../../base/index.ts';
+import { sqlErrors } from '../../engine/index.ts';
 import {
   areCredentialsStillValid,
   belongToOtherUser,
@@ -15,8 +14,7 @@ import {
   type SqlLayer,
   type VerifiedCredentials,
 } from '../../sql/index.ts';
-import type { QueryOutcome } from '../reports/api.ts';
-import { BoundedResults } from './bounded-results.ts';
+import { type ClientWithRoles, ConsoleSession } from './console-session.ts';
 import { CLIENT_ATTRIBUTES, type Client } from './visitors.ts';
 
 export const MAX_CONSOLE_SESSIONS = 32;
@@ -29,83 +27,6 @@ export interface ConsoleOptions {
   readonly env: Env;
   readonly sql: SqlLayer;
   readonly server: Pick<MySqlServer, 'newConnectionId'>;
-}
-
-export function errorText({ errno, sqlState, message }: SqlError): string {
-  return `ERROR ${errno} (${sqlState}): ${message}`;
-}
-
-export class ConsoleSession {
-  readonly admission: VerifiedCredentials;
-  readonly #clock: Env['clock'];
-  readonly #session: ClientSession;
-  #runningQuery: Promise<unknown> | undefined;
-  #lastUsedMs: number;
-
-  constructor(clock: Env['clock'], admission: VerifiedCredentials, session: ClientSession) {
-    this.admission = admission;
-    this.#clock = clock;
-    this.#session = session;
-    this.#lastUsedMs = clock.monotonicMs();
-    session.setMultiStatements(true);
-  }
-
-  get account(): string {
-    return this.#session.session.login.account;
-  }
-
-  get idleMs(): number {
-    return this.#runningQuery === undefined ? this.#clock.monotonicMs() - this.#lastUsedMs : 0;
-  }
-
-  touch(): void {
-    this.#lastUsedMs = this.#clock.monotonicMs();
-  }
-
-  /** Runs one or more statements. Throws HTTPException 409 if the previous ones are still running. */
-  async query(sql: string): Promise<QueryOutcome> {
-    if (this.#runningQuery !== undefined)
-      throw new HTTPException(409, { message: 'The previous statement is still running.' });
-    const outcome = this.#run(sql);
-    this.#runningQuery = outcome.catch(reportIfBug);
-    try {
-      return await outcome;
-    } finally {
-      this.#runningQuery = undefined;
-      this.touch();
-    }
-  }
-
-  async #run(sql: string): Promise<QueryOutcome> {
-    const startedMs = this.#clock.monotonicMs();
-    const writer = new BoundedResults();
-    let error: string | null = null;
-    try {
-      await this.#session.query(Buffer.from(sql, 'utf8'), writer);
-    } catch (thrown) {
-      if (!(thrown instanceof SqlError)) throw thrown;
-      error = errorText(thrown);
-    }
-    const { state, transaction } = this.#session.session;
-    return {
-      results: writer.results,
-      omittedResults: writer.omittedResults,
-      error,
-      tookMs: this.#clock.monotonicMs() - startedMs,
-      database: state.database,
-      inTransaction: transaction.inTransaction,
-    };
-  }
-
-  cancel(): void {
-    this.#session.kill('query');
-  }
-
-  async close(): Promise<void> {
-    this.#session.interrupt();
-    await this.#runningQuery;
-    await this.#session.close();
-  }
 }
 
 export class ConsoleSessions {
@@ -140,7 +61,6 @@ export class ConsoleSessions {
     if (session?.admission.host !== host || (session.admission.tls ?? false) !== tls) return undefined;
     if (belongToOtherUser(session.admission, client)) return undefined;
     if (!(await areCredentialsStillValid(this.#options.sql.sessions, session.admission, client))) await this.logOut(id);
-    session.touch();
     return this.#sessionsByLogin.get(id);
   }
 
@@ -150,9 +70,18 @@ export class ConsoleSessions {
     await session?.close();
   }
 
-  /** Runs `work` in a new session of a client that has been authenticated. It does not disturb the console's session. */
-  withSession<T>(client: Client, work: (session: ClientSession) => Promise<T>): Promise<T> {
-    return this.#withinSessionLimit(0, async () => withResource(await this.#open(client, () => undefined), work));
+  /**
+   * Runs `work` in a new session of a client that has been authenticated. It does not disturb the console's session, and
+   * its statements are not among the digests.
+   */
+  withSession<T>(client: ClientWithRoles, work: (session: ClientSession) => Promise<T>): Promise<T> {
+    return this.#withinSessionLimit(0, async () =>
+      withResource(await this.#open(client, () => undefined), (opened) => {
+        opened.session.process.isInDigests = false;
+        if (client.roles !== undefined) opened.session.access.activateRoles(client.roles);
+        return work(opened);
+      }),
+    );
   }
 
   async close(): Promise<void> {

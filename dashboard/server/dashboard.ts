@@ -1,7 +1,8 @@
 /**
  * The routes of the dashboard: the page at `/`, its files, the JSON under `/api/`, and `/kill`.
  *
- * Every route needs a visitor (`visitors.ts`), and every POST must come from the page. A local browser that is treated as
+ * Every route but those that log out needs a visitor (`visitors.ts`), and every POST must come from the page.
+ * A local browser that is treated as
  * root can look and kill statements. Anything else that runs SQL needs a login.
  */
 
@@ -12,18 +13,20 @@ import { html } from 'hono/html';
 import { HTTPException } from 'hono/http-exception';
 import type { ContentfulStatusCode } from 'hono/utils/http-status';
 import { z } from 'zod';
-import { type Address, DiskError, MINUTE_MS, messageOf, reportIfBug } from '../../base/index.ts';
+import { type Address, DiskError, LruCache, MINUTE_MS, memoized, messageOf, reportIfBug } from '../../base/index.ts';
 import { SqlError } from '../../engine/index.ts';
 import type { HttpProxies, SqlLayer } from '../../sql/index.ts';
 import { type Actions, type ApiResponses, LOGIN_REQUIRED, SESSION_HEADER, TOKEN_HEADER } from '../reports/api.ts';
 import { HISTORY_RETENTION_MS } from '../reports/samples.ts';
 import { kill, planOf, schemaObjects } from './account-queries.ts';
 import { ClusterMonitor } from './cluster-monitor.ts';
-import { type ConsoleOptions, type ConsoleSession, ConsoleSessions, errorText } from './console-sessions.ts';
+import { type ClientWithRoles, type ConsoleSession, errorText } from './console-session.ts';
+import { type ConsoleOptions, ConsoleSessions } from './console-sessions.ts';
 import { TtlCachedResult } from './shared-result.ts';
-import { jobs, largestTables, loadActivityView, replication, slowQueries, statements } from './sql-views.ts';
+import { jobs, loadActivityView, replication, tableSizes } from './sql-views.ts';
+import { slowQueries, statements } from './statement-views.ts';
 import { VisibleData } from './visible-data.ts';
-import { addressOf, type Client, isEncrypted, processOf, type Visitor, VisitorAuthenticator } from './visitors.ts';
+import { addressOf, isEncrypted, processOf, type Visitor, VisitorAuthenticator } from './visitors.ts';
 
 export interface DashboardOptions extends ConsoleOptions {
   /** The address of the MySQL port. */
@@ -48,7 +51,10 @@ const RESPONSE_HEADERS = {
 } as const;
 
 const VIEW_TTL_MS = 1000;
+const MAX_CACHED_FILTERS = 8;
+const MAX_FILTER_CHARACTERS = 1024;
 const MAX_BODY_BYTES = 1 << 20;
+const RUN_ID = z.string().max(64).optional();
 
 type Handler<T> = (context: Context, visitor: Visitor) => Promise<T>;
 
@@ -87,6 +93,10 @@ function requestedTimeSpanMs({ req }: Context): number {
   return spanMs > 0 && spanMs < HISTORY_RETENTION_MS ? spanMs : HISTORY_RETENTION_MS;
 }
 
+function requestedFilter({ req }: Context): string {
+  return (req.query('filter') ?? '').trim().slice(0, MAX_FILTER_CHARACTERS);
+}
+
 export class Dashboard {
   readonly #options: DashboardOptions;
   readonly #staticFiles: ReadonlyMap<string, string>;
@@ -116,16 +126,18 @@ export class Dashboard {
 
   /** `problem` returns the reason why the health check fails, if it does. */
   mount(app: Hono, problem: () => Promise<string | undefined>): void {
-    const route = (method: 'GET' | 'POST', path: string, handle: Handler<Response>): void => {
+    const openRoute = (method: 'GET' | 'POST', path: string, handle: (context: Context) => Promise<Response>): void => {
       app.on(method, path, bodyLimit({ maxSize: MAX_BODY_BYTES, onError: refuseLargeBody }), async (context) => {
         for (const [name, value] of Object.entries(RESPONSE_HEADERS)) context.header(name, value);
         try {
-          return await handle(context, await this.#authenticator.authenticate(context));
+          return await handle(context);
         } catch (error) {
           return errorResponse(context, error);
         }
       });
     };
+    const route = (method: 'GET' | 'POST', path: string, handle: Handler<Response>): void =>
+      openRoute(method, path, async (context) => handle(context, await this.#authenticator.authenticate(context)));
     route('GET', '/', async (context) => context.html(renderPage(this.#authenticator.token)));
     for (const [name, type] of Object.entries(STATIC_FILES)) {
       route('GET', `/assets/${name}`, async (context) =>
@@ -142,6 +154,13 @@ export class Dashboard {
       });
     }
     route('POST', '/kill', (context, visitor) => this.#kill(context, visitor));
+    // Only its holder knows the id of a session, and must be able to end it after a change of password or in an outage.
+    openRoute('POST', '/api/logout', async (context) => {
+      this.#authenticator.checkOrigin(context, context.req.header(TOKEN_HEADER));
+      await this.#consoles.logOut(context.req.header(SESSION_HEADER) ?? '');
+      return context.json({});
+    });
+    openRoute('GET', '/forget-password', async (context) => this.#authenticator.forgetPassword(context));
   }
 
   close(): Promise<void> {
@@ -150,6 +169,13 @@ export class Dashboard {
 
   #cachedView<T>(load: (sql: SqlLayer) => Promise<T>): TtlCachedResult<T> {
     return new TtlCachedResult(this.#options.env, VIEW_TTL_MS, () => load(this.#options.sql));
+  }
+
+  /** Returns the view for the `filter` parameter of a request. */
+  #searchedView<T>(load: (sql: SqlLayer, filter: string) => Promise<T>): (context: Context) => Promise<T> {
+    const byFilter = new LruCache<string, TtlCachedResult<T>>(MAX_CACHED_FILTERS);
+    return (context) =>
+      memoized(byFilter, requestedFilter(context), (filter) => this.#cachedView((sql) => load(sql, filter))).get();
   }
 
   #viewHandlers(problem: () => Promise<string | undefined>): {
@@ -163,28 +189,35 @@ export class Dashboard {
         const all = await result.get();
         return show(new VisibleData(sql, visitor), all);
       };
-    const slow = this.#cachedView(slowQueries);
+    const digests = this.#searchedView(statements);
     return {
-      status: async () => ({
+      status: async (_, visitor) => ({
         ...(await monitor.status(problem())),
         ...address,
+        gateway: sql.context.address,
+        user: visitor.isLoggedIn ? visitor.user : null,
         version: sql.context.version,
         nowMs: env.clock.nowMs(),
         token: this.#authenticator.token,
       }),
       history: (context) => monitor.history(requestedTimeSpanMs(context)),
-      heat: (context, visitor) => monitor.heat(requestedTimeSpanMs(context), new VisibleData(sql, visitor)),
-      tables: filtered(this.#cachedView(largestTables), (visible, all) => visible.tables(all)),
-      statements: filtered(this.#cachedView(statements), (visible, all) => visible.statements(all)),
+      heat: (context, visitor) =>
+        monitor.heat({
+          spanMs: requestedTimeSpanMs(context),
+          filter: requestedFilter(context),
+          access: new VisibleData(sql, visitor),
+        }),
+      tables: filtered(this.#cachedView(tableSizes), (visible, all) => visible.tables(all)),
+      statements: async (context, visitor) => new VisibleData(sql, visitor).statements(await digests(context)),
       // PROCESS shows the slow queries of all accounts in SQL too.
-      slow: () => slow.get(),
+      slow: this.#searchedView(slowQueries),
       activity: filtered(this.#activity, (visible, all) => visible.activity(all)),
       jobs: filtered(this.#cachedView(jobs), (visible, all) => visible.jobs(all)),
       replication: filtered(this.#cachedView(replication), (visible, all) => visible.replication(all)),
     };
   }
 
-  #actionHandlers(): { readonly [Name in keyof Actions]: Handler<Actions[Name][1]> } {
+  #actionHandlers(): { readonly [Name in Exclude<keyof Actions, 'logout'>]: Handler<Actions[Name][1]> } {
     const consoles = this.#consoles;
     const body = async <Shape extends z.ZodRawShape>({ req }: Context, shape: Shape) => {
       const { data } = z.object(shape).safeParse(await req.json().catch(reportIfBug));
@@ -197,21 +230,19 @@ export class Dashboard {
         const { id, session } = await consoles.logIn(await this.#authenticator.logIn(context, credentials));
         return { session: id, account: session.account };
       },
-      logout: async (context) => {
-        await consoles.logOut(context.req.header(SESSION_HEADER) ?? '');
-        return {};
-      },
+      session: async (context) => (await this.#consoleSessionOf(context)).state,
       query: async (context) => {
-        const { sql } = await body(context, { sql: z.string() });
+        const { sql, run } = await body(context, { sql: z.string(), run: RUN_ID });
         const session = await this.#consoleSessionOf(context);
         // The statement is cancelled if the browser stops waiting for it.
         const { signal } = context.req.raw;
-        const cancel = (): void => session.cancel();
+        const cancel = (): void => session.cancel(run);
         signal.addEventListener('abort', cancel);
-        return session.query(sql).finally(() => signal.removeEventListener('abort', cancel));
+        return session.query(sql, run).finally(() => signal.removeEventListener('abort', cancel));
       },
       cancel: async (context) => {
-        (await this.#consoleSessionOf(context)).cancel();
+        const { run } = await body(context, { run: RUN_ID });
+        (await this.#consoleSessionOf(context)).cancel(run);
         return {};
       },
       schema: async (context) => {
@@ -219,8 +250,9 @@ export class Dashboard {
           database: z.string().optional(),
           table: z.string().optional(),
         });
-        const { admission } = await this.#consoleSessionOf(context);
-        return consoles.withSession(admission, (session) => schemaObjects(session, database, table));
+        return consoles.withSession((await this.#consoleSessionOf(context)).use(), (session) =>
+          schemaObjects(session, database, table),
+        );
       },
       plan: async (context, visitor) => {
         const { database, sql } = await body(context, { database: z.string().nullable(), sql: z.string() });
@@ -243,9 +275,9 @@ export class Dashboard {
   }
 
   /** Returns the account of the console's login if the request names one, and otherwise the visitor's. */
-  async #requireLogin(context: Context, visitor: Visitor): Promise<Client> {
+  async #requireLogin(context: Context, visitor: Visitor): Promise<ClientWithRoles> {
     if (visitor.isLoggedIn && context.req.header(SESSION_HEADER) === undefined) return visitor;
-    return (await this.#consoleSessionOf(context)).admission;
+    return (await this.#consoleSessionOf(context)).use();
   }
 
   async #kill(context: Context, visitor: Visitor): Promise<Response> {

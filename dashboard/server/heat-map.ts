@@ -1,26 +1,27 @@
-/** Combines the key statistics of all stores into a heat map, with a row for each key range and a column for each period. */
+/** Combines the counts of all stores into the load of each table and index, and a heat map of the busiest. */
 
-import { appendTo, sum } from '../../base/index.ts';
-import { partitionLeaves, type TableInfo } from '../../engine/index.ts';
-import type { tablesById } from '../../sql/index.ts';
-import type { HeatGroup, HeatMap } from '../reports/api.ts';
-import {
-  binWidth,
-  type HeatSnapshot,
-  KEY_POSITION_PREFIX_BYTES,
-  METADATA_TABLE_ID,
-  OTHER_TABLE_ID,
-  type TableOrIndex,
-  type TableOrIndexHeat,
-  tableOrIndexKey,
-} from '../reports/heat-history.ts';
+import { memoized } from '../../base/index.ts';
+import { partitionLeaves } from '../../engine/index.ts';
+import { METADATA_TABLE_ID, OTHER_TABLE_ID } from '../../tikv-lite/index.ts';
+import { type HeatGroup, type HeatMap, LIST_ROWS, type TableLoad } from '../reports/api.ts';
+import { type HeatSnapshot, tableOrIndexKey } from '../reports/heat-history.ts';
+import { matchesFilter, topByEach } from '../reports/lists.ts';
 import { SAMPLE_INTERVAL_MS } from '../reports/samples.ts';
+import { heatRowsOf, type TimedBins } from './key-ranges.ts';
+import { Load, type TimeAxis } from './load-series.ts';
+import type { FoundTable, TableNames } from './table-names.ts';
 
 const MAX_COLUMNS = 90;
-const MAX_ROW_GROUPS = 24;
-const MAX_ROWS_IN_GROUP = 16;
+/** The heat map has this many tables and indexes for each of the measures. */
+const MAX_GROUPS = 12;
+/** The map does not wait longer for a store whose heartbeats have stopped, or whose clock is behind. */
+const MAX_DELAY_MS = 60_000;
 
-type Tables = ReturnType<typeof tablesById>;
+type Summaries = Pick<TableLoad, 'reads' | 'writes'>;
+
+const MEASURES = (['reads', 'writes'] as const).flatMap((kind) =>
+  (['total', 'peak', 'latest'] as const).map((rate) => (load: Summaries) => load[kind][rate]),
+);
 
 /** What a visitor may know. The labels of key ranges are values of the table. */
 export interface HeatAccess {
@@ -30,151 +31,130 @@ export interface HeatAccess {
   readonly readsEverything: boolean;
 }
 
-interface NamedTable {
-  readonly name: string;
-  readonly isReadable: boolean;
-  readonly info: TableInfo;
-  readonly partition: string | undefined;
+export interface StoreHistory {
+  readonly address: string;
+  /** A silent store has not responded to the latest request. */
+  readonly state: 'current' | 'silent' | 'removed';
+  /** Oldest first. */
+  readonly rounds: readonly HeatSnapshot[];
 }
 
-/** The statistics of one part in one round. */
-interface TimedHeat extends TableOrIndexHeat {
-  readonly fromMs: number;
-  readonly toMs: number;
+export interface HeatRequest {
+  readonly nowMs: number;
+  readonly spanMs: number;
+  readonly filter: string;
+  readonly access: HeatAccess;
 }
 
-type TimeAxis = Omit<HeatMap, 'groups'>;
-
-/** Returns the visible tables by the ids under which their keys are stored. */
-function tablesByPhysicalId(tables: Tables, access: HeatAccess): ReadonlyMap<number, NamedTable> {
-  const named = new Map<number, NamedTable>();
-  for (const { database, info } of tables.values()) {
-    if (!access.seesTable(database, info.name)) continue;
-    const isReadable = access.readsTable(database, info.name);
-    const [name, { partitioning }] = [`${database}.${info.name}`, info];
-    named.set(info.id, { name, isReadable, info, partition: undefined });
-    for (const { id, partition, subpartition } of partitioning === undefined ? [] : partitionLeaves(partitioning)) {
-      const part = partitioning?.partitions[partition];
-      named.set(id, { name, isReadable, info, partition: (part?.subpartitions[subpartition] ?? part)?.name });
-    }
-  }
-  return named;
+interface Title extends Pick<TableLoad, 'table' | 'index'> {
+  readonly partition?: string | undefined;
+  readonly found?: FoundTable;
 }
 
-function titleOf({ tableId, indexId }: TableOrIndex, tables: ReadonlyMap<number, NamedTable>): Omit<HeatGroup, 'rows'> {
-  if (tableId === METADATA_TABLE_ID) return { table: 'Metadata', part: '' };
-  if (tableId === OTHER_TABLE_ID) return { table: 'Other', part: '' };
-  const { name = `Table ${tableId}`, info, partition } = tables.get(tableId) ?? {};
-  const index = info?.indexes.find(({ id }) => id === indexId)?.name ?? indexId;
-  const parts = [partition === undefined ? [] : `partition ${partition}`, indexId === 0 ? [] : `index ${index}`];
-  return { table: name, part: parts.flat().join(', ') };
+/** The load of one title. A table that was truncated or rebuilt has had several ids. */
+interface Tally {
+  readonly title: Title;
+  readonly load: Load;
+  readonly bins: TimedBins[];
 }
 
-function keyRangeLabel({ keys }: TableOrIndex, bin: number, width: number): string {
-  if (keys === 'start') return '';
-  const first = BigInt(bin) * BigInt(width);
-  // The bytes in which the keys of a row may have any value are left out.
-  const digits = 2 * Math.max(1, KEY_POSITION_PREFIX_BYTES - Math.floor(Math.log2(width) / 8));
-  const [from, to] = [first, first + BigInt(width) - 1n].map((position) =>
-    keys === 'integer'
-      ? position.toLocaleString('en-US')
-      : `0x${position
-          .toString(16)
-          .padStart(2 * KEY_POSITION_PREFIX_BYTES, '0')
-          .slice(0, digits)}…`,
-  );
-  return from === to ? `${from}` : `${from} – ${to}`;
+function titleOf(tableId: number, indexId: number, names: Pick<TableNames, 'find'>, access: HeatAccess): Title {
+  if (tableId === METADATA_TABLE_ID) return { table: 'Metadata', index: '' };
+  if (tableId === OTHER_TABLE_ID) return { table: 'Other', index: '' };
+  const found = names.find(tableId, indexId);
+  const unnamedIndex = indexId === 0 ? '' : String(indexId);
+  if (found === undefined || !access.seesTable(found.database, found.name))
+    return { table: `Table ${tableId}`, index: unnamedIndex };
+  const { indexes, partitioning } = found.info;
+  const leaf = partitioning && partitionLeaves(partitioning).find(({ id }) => id === tableId);
+  const part = leaf && partitioning?.partitions[leaf.partition];
+  return {
+    table: `${found.database}.${found.name}${found.isDropped ? ' (dropped)' : ''}`,
+    index: indexId === 0 ? '' : (indexes.find(({ id }) => id === indexId)?.name ?? unnamedIndex),
+    partition: leaf && (part?.subpartitions[leaf.subpartition] ?? part)?.name,
+    found,
+  };
 }
 
-/** Combines the rows of two kinds of keys in one table or index. Scans from its start are added to its first row. */
-function mergeHeatMapRows(upper: HeatGroup['rows'], lower: HeatGroup['rows']): HeatGroup['rows'] {
-  const [[first, ...others], [scans]] = [upper, lower];
-  if (first === undefined || scans?.range !== '') return [...upper, ...lower];
-  const add = (kind: 'reads' | 'writes'): number[] => first[kind].map((value, at) => value + (scans[kind][at] ?? 0));
-  return [{ range: first.range, reads: add('reads'), writes: add('writes') }, ...others];
-}
-
-function heatMapRows(rounds: readonly TimedHeat[], { startMs, columnMs, columns }: TimeAxis): HeatGroup['rows'] {
-  let [first, last, width] = [Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY, 1];
-  for (const round of rounds) {
-    width = Math.max(width, round.width);
-    for (const [bin] of round.bins)
-      [first, last] = [Math.min(first, bin * round.width), Math.max(last, bin * round.width)];
-  }
-  width = binWidth(first, last, MAX_ROWS_IN_GROUP, width);
-  const firstBin = Math.floor(first / width);
-  const rows = Array.from({ length: Math.floor(last / width) - firstBin + 1 }, (_, at) => ({
-    range: keyRangeLabel(rounds[0]!, firstBin + at, width),
-    reads: new Array<number>(columns).fill(0),
-    writes: new Array<number>(columns).fill(0),
-  }));
-  for (const { fromMs, toMs, bins, width: ownWidth } of rounds) {
-    // The heartbeats of a store are not aligned with the columns, so a round is divided among those that it overlaps.
-    for (let column = Math.max(0, Math.floor((fromMs - startMs) / columnMs)); column < columns; column++) {
-      const columnStartMs = startMs + column * columnMs;
-      const overlapMs = Math.min(toMs, columnStartMs + columnMs) - Math.max(fromMs, columnStartMs);
-      if (overlapMs <= 0) break;
-      const perSecond = (overlapMs / (toMs - fromMs)) * (1000 / columnMs);
-      for (const [bin, reads, writes] of bins) {
-        const row = rows[Math.floor((bin * ownWidth) / width) - firstBin]!;
-        row.reads[column]! += reads * perSecond;
-        row.writes[column]! += writes * perSecond;
-      }
-    }
-  }
-  const rounded = (values: readonly number[]): number[] => values.map((value) => Number(value.toPrecision(3)));
-  return rows.map(({ range, reads, writes }) => ({ range, reads: rounded(reads), writes: rounded(writes) }));
-}
-
-/** Adds up the rows of all key ranges. */
-function wholeRow(rows: HeatGroup['rows'], { columns }: TimeAxis): HeatGroup['rows'] {
-  const total = (kind: 'reads' | 'writes'): number[] =>
-    Array.from({ length: columns }, (_, at) => sum(rows.map((row) => row[kind][at] ?? 0)));
-  return [{ range: '', reads: total('reads'), writes: total('writes') }];
-}
-
-/** Returns the heat map of the busiest tables and indexes during the last `spanMs`. */
-export function heatMapOf(
-  rounds: readonly HeatSnapshot[],
-  tables: Tables,
-  nowMs: number,
-  spanMs: number,
-  access: HeatAccess,
-): HeatMap {
+/** The axis ends at the last time that every responding store has reported. */
+function timeAxisOf(stores: readonly StoreHistory[], { nowMs, spanMs }: HeatRequest): TimeAxis {
   const columnMs = Math.ceil(spanMs / MAX_COLUMNS / SAMPLE_INTERVAL_MS) * SAMPLE_INTERVAL_MS;
   const columns = Math.ceil(spanMs / columnMs);
-  // Every store has reported the time up to one heartbeat interval ago.
-  const endMs = Math.floor(nowMs / SAMPLE_INTERVAL_MS - 1) * SAMPLE_INTERVAL_MS;
-  const axis = { startMs: endMs - columns * columnMs, columnMs, columns };
-  const parts = new Map<string, TimedHeat[]>();
-  for (const { atMs, intervalMs, parts: heats } of rounds) {
-    if (atMs <= axis.startMs || atMs - intervalMs >= endMs) continue;
-    for (const heat of heats) {
-      appendTo(parts, tableOrIndexKey(heat), { ...heat, fromMs: atMs - intervalMs, toMs: atMs });
+  const reportedMs = stores.flatMap(({ state, rounds }) => (state === 'current' && rounds.at(-1)?.atMs) || []);
+  const lastMs = Math.max(nowMs - MAX_DELAY_MS, Math.min(nowMs, ...reportedMs));
+  const endMs = Math.floor(lastMs / SAMPLE_INTERVAL_MS) * SAMPLE_INTERVAL_MS;
+  const startMs = endMs - columns * columnMs;
+  const firstMs = Math.min(
+    endMs,
+    ...stores.flatMap(({ rounds: [first] }) => (first ? first.atMs - first.intervalMs : [])),
+  );
+  return { startMs, columnMs, columns, knownMs: endMs - Math.max(startMs, firstMs) };
+}
+
+function summariesOf({ load }: Tally): Summaries {
+  return { reads: load.summary('reads'), writes: load.summary('writes') };
+}
+
+function groupOf({ title, load, bins }: Tally, access: HeatAccess): HeatGroup {
+  const { table, index, partition, found } = title;
+  const isReadable =
+    access.readsEverything || (found?.isDropped === false && access.readsTable(found.database, found.name));
+  const part = [partition === undefined ? [] : `partition ${partition}`, index === '' ? [] : `index ${index}`];
+  return { table, part: part.flat().join(', '), rows: heatRowsOf(load, isReadable ? bins : [], found?.info) };
+}
+
+export function heatMapOf(
+  stores: readonly StoreHistory[],
+  names: Pick<TableNames, 'find'>,
+  request: HeatRequest,
+): HeatMap {
+  const { filter, access } = request;
+  const axis = timeAxisOf(stores, request);
+  const endMs = axis.startMs + axis.columns * axis.columnMs;
+  const [tables, partitions] = [new Map<string, Tally>(), new Map<string, Tally>()];
+  /** For each id, the tally of the whole table or index, and that of the partition, which may be the same. */
+  const talliesById = new Map<string, readonly [whole: Tally, part: Tally]>();
+  const talliesOf = (tableId: number, indexId: number): readonly [Tally, Tally] =>
+    memoized(talliesById, tableOrIndexKey(tableId, indexId), () => {
+      const title = titleOf(tableId, indexId, names, access);
+      const create = (): Tally => ({ title, load: new Load(axis), bins: [] });
+      const key = `${title.table}\0${title.index}`;
+      const whole = memoized(tables, key, create);
+      return [
+        whole,
+        memoized(partitions, `${key}\0${title.partition}`, title.partition === undefined ? () => whole : create),
+      ];
+    });
+  let hasOther = false;
+  for (const { atMs, intervalMs, totals, parts } of stores.flatMap(({ rounds }) => rounds)) {
+    const period = { fromMs: atMs - intervalMs, toMs: atMs };
+    if (totals === undefined || period.toMs <= axis.startMs || period.fromMs >= endMs) continue;
+    for (const [tableId, indexId, reads, writes] of totals) {
+      const [whole, part] = talliesOf(tableId, indexId);
+      whole.load.add(period, reads, writes);
+      if (part !== whole) part.load.add(period, reads, writes);
+      hasOther ||= tableId === OTHER_TABLE_ID;
     }
+    for (const heat of parts) talliesOf(heat.tableId, heat.indexId)[1].bins.push({ ...heat, ...period });
   }
-  const named = tablesByPhysicalId(tables, access);
-  const rowsOf = (list: readonly TimedHeat[]): HeatGroup['rows'] => {
-    const rows = heatMapRows(list, axis);
-    return access.readsEverything || named.get(list[0]!.tableId)?.isReadable === true ? rows : wholeRow(rows, axis);
+  const matching = (tallies: ReadonlyMap<string, Tally>): (Tally & Summaries)[] =>
+    [...tallies.values()]
+      .filter(({ title }) => matchesFilter(filter, title.table, title.index))
+      .map((tally) => ({ ...tally, ...summariesOf(tally) }));
+  const loads = matching(tables).map(({ title: { table, index }, reads, writes }) => ({ table, index, reads, writes }));
+  const isInternal = ({ table }: HeatGroup): number => Number(table === 'Metadata' || table === 'Other');
+  const isLate = ({ state, rounds }: StoreHistory): boolean =>
+    state === 'current'
+      ? rounds.slice(-1).some(({ atMs, totals }) => atMs < endMs || totals === undefined)
+      : state === 'silent';
+  return {
+    ...axis,
+    unreported: stores.filter(isLate).map(({ address }) => address),
+    hasOther,
+    tables: topByEach(loads, LIST_ROWS, MEASURES),
+    matchingTables: loads.length,
+    groups: topByEach(matching(partitions), MAX_GROUPS, MEASURES)
+      .map((tally) => groupOf(tally, access))
+      .sort((a, b) => isInternal(a) - isInternal(b) || a.table.localeCompare(b.table) || a.part.localeCompare(b.part)),
   };
-  const busiest = [...parts.values()]
-    .map((list) => ({ list, load: sum(list.flatMap(({ bins }) => bins.map(([, reads, writes]) => reads + writes))) }))
-    .sort((a, b) => b.load - a.load)
-    .slice(0, MAX_ROW_GROUPS)
-    .map(({ list }) => ({ ...list[0]!, ...titleOf(list[0]!, named), rows: rowsOf(list) }))
-    .sort(
-      (a, b) =>
-        Number(b.tableId > 0) - Number(a.tableId > 0) ||
-        a.table.localeCompare(b.table) ||
-        a.part.localeCompare(b.part) ||
-        a.keys.localeCompare(b.keys),
-    );
-  const groups: HeatGroup[] = [];
-  for (const { table, part, rows } of busiest) {
-    const last = groups.at(-1);
-    const upper = last?.table === table && last.part === part ? groups.pop()?.rows : undefined;
-    groups.push({ table, part, rows: mergeHeatMapRows(upper ?? [], rows) });
-  }
-  return { ...axis, groups };
 }

@@ -8,15 +8,24 @@ const MAX_MEMBERS = 512;
 /** A request overlaps the previous one by this much, which covers the differences between the members' clocks. */
 const CLOCK_SKEW_MARGIN_MS = 30_000;
 
-/** Returns the details of each gateway that responds and knows the topic. */
+export interface GatewayDetails<Details> {
+  readonly reports: readonly (readonly [gateway: string, details: Details])[];
+  /** The gateways that do not respond, or do not know the topic. */
+  readonly unreported: readonly string[];
+}
+
 export async function gatewayDetails<Details>(
   { gateways }: Pick<ServerContext, 'gateways'>,
   topic: string,
-): Promise<readonly (readonly [gateway: string, details: Details])[]> {
-  const reports = await gateways.reports({ topic, sinceMs: 0 });
-  return reports.flatMap(({ instance, details }) =>
-    details === undefined ? [] : [[instance, details as Details] as const],
-  );
+  argument?: unknown,
+): Promise<GatewayDetails<Details>> {
+  const all = await gateways.reports({ topic, sinceMs: 0, argument });
+  return {
+    reports: all.flatMap(({ instance, details }) =>
+      details === undefined ? [] : [[instance, details as Details] as const],
+    ),
+    unreported: all.flatMap(({ instance, details }) => (details === undefined ? instance : [])),
+  };
 }
 
 export interface MemberHistory<Entry> {

@@ -1,34 +1,23 @@
-/** The views about statements, transactions, jobs and replication. Each covers all gateways. */
+/** The views about tables, transactions, jobs and replication. Each covers all gateways. */
 
-import { groupBy, physicalMsOf, type Ts } from '../../base/index.ts';
+import { physicalMsOf, type Ts } from '../../base/index.ts';
 import { clusterTransactions, lockText, type SqlLayer, type TransactionReport, tablesById } from '../../sql/index.ts';
 import type * as api from '../reports/api.ts';
-import {
-  type BinlogReadersReport,
-  backupJobOf,
-  type JobsReport,
-  MAX_DIGESTS,
-  MAX_FAILURES,
-  systemRows,
-} from '../reports/gateway-topics.ts';
+import { LIST_ROWS } from '../reports/api.ts';
+import { type BinlogReadersReport, backupJobOf, type JobsReport, systemRows } from '../reports/gateway-topics.ts';
+import { cutText, topByEach } from '../reports/lists.ts';
 import { gatewayDetails } from './member-reports.ts';
 
-const MAX_ROWS = 100;
-/** A visitor is shown the largest of these that it may see. */
-const MAX_SIZED_TABLES = 10_000;
+/** Other gateways send one more, so a statement that they have cut is marked too. */
+const MAX_STATEMENT_CHARACTERS = 1023;
 
 const RUNNING_STATEMENTS_SQL = `SELECT ID AS id, INSTANCE AS gateway, CONCAT(USER, '@', HOST) AS account, DB AS \`database\`, TIME AS seconds,
-  STATE AS state, LEFT(INFO, 1024) AS statement FROM information_schema.CLUSTER_PROCESSLIST
-  WHERE COMMAND NOT IN ('Sleep', 'Binlog Dump', 'Binlog Dump GTID') AND ID <> 0 ORDER BY TIME DESC, ID LIMIT ${MAX_ROWS}`;
-
-const SLOW_QUERIES_SQL = `SELECT UNIX_TIMESTAMP(Time) * 1000 AS atMs, INSTANCE AS gateway, CONCAT(User, '@', Host) AS account,
-  DB AS \`database\`, LEFT(Query, 8192) AS statement, Query_time * 1000 AS tookMs, Process_keys AS rowsExamined,
-  Result_rows AS rowsSent FROM information_schema.CLUSTER_SLOW_QUERY ORDER BY Time DESC LIMIT ${MAX_ROWS}`;
+  STATE AS state, LEFT(INFO, ${MAX_STATEMENT_CHARACTERS + 1}) AS statement FROM information_schema.CLUSTER_PROCESSLIST
+  WHERE COMMAND NOT IN ('Sleep', 'Binlog Dump', 'Binlog Dump GTID') AND ID <> 0 ORDER BY TIME DESC, ID`;
 
 const TABLE_SIZES_SQL = `SELECT TABLE_SCHEMA AS \`database\`, TABLE_NAME AS name, TABLE_ROWS AS \`rows\`, DATA_LENGTH + INDEX_LENGTH AS bytes
   FROM information_schema.TABLES
-  WHERE TABLE_TYPE = 'BASE TABLE' AND TABLE_SCHEMA NOT IN ('mysql', 'sys', 'performance_schema') ORDER BY bytes DESC, 1, 2
-  LIMIT ${MAX_SIZED_TABLES}`;
+  WHERE TABLE_TYPE = 'BASE TABLE' AND TABLE_SCHEMA NOT IN ('mysql', 'sys', 'performance_schema') ORDER BY 1, 2`;
 
 const DDL_JOBS_SQL = `SELECT JOB_ID AS id, CONCAT_WS('.', j.DB_NAME, NULLIF(j.TABLE_NAME, '')) AS name,
   j.DB_NAME AS \`database\`, j.TABLE_NAME AS \`table\`, JOB_TYPE AS type, STATE AS state,
@@ -46,56 +35,9 @@ const REPLICATION_CHANNELS_SQL = `SELECT CHANNEL_NAME AS name, CONCAT(HOST, ':',
   JOIN performance_schema.replication_connection_status r USING (CHANNEL_NAME)
   JOIN performance_schema.replication_applier_status_by_worker a USING (CHANNEL_NAME) ORDER BY CHANNEL_NAME`;
 
-export function largestTables(sql: SqlLayer): Promise<readonly api.TableSize[]> {
+/** A visitor is shown the largest of these that it may see. */
+export function tableSizes(sql: SqlLayer): Promise<readonly api.TableSize[]> {
   return systemRows(sql, TABLE_SIZES_SQL);
-}
-
-/** Combines the items that have the same key. */
-function mergeByKey<T>(items: readonly T[], keyOf: (item: T) => string, merge: (a: T, b: T) => T): T[] {
-  return [...groupBy(items, keyOf).values()].map((group) => group.reduce(merge));
-}
-
-function addDigests(a: api.Digest, b: api.Digest): api.Digest {
-  return {
-    ...a,
-    count: a.count + b.count,
-    errors: a.errors + b.errors,
-    totalMs: a.totalMs + b.totalMs,
-    maxMs: Math.max(a.maxMs, b.maxMs),
-    p99Ms: Math.max(a.p99Ms, b.p99Ms),
-    rowsExamined: a.rowsExamined + b.rowsExamined,
-    rowsSent: a.rowsSent + b.rowsSent,
-    rowsAffected: a.rowsAffected + b.rowsAffected,
-    fullScans: a.fullScans + b.fullScans,
-    lastSeenMs: Math.max(a.lastSeenMs, b.lastSeenMs),
-  };
-}
-
-export async function statements({ context }: SqlLayer): Promise<api.Statements> {
-  const reports = (await gatewayDetails<api.Statements>(context, 'statements')).map(([, report]) => report);
-  const digests = mergeByKey(
-    reports.flatMap((report) => report.digests),
-    ({ database, text }) => `${database}\0${text}`,
-    addDigests,
-  );
-  const failures = mergeByKey(
-    reports.flatMap((report) => report.failures),
-    ({ database, digest }) => `${database}\0${digest}`,
-    (a, b) => ({ ...(a.atMs > b.atMs ? a : b), count: a.count + b.count }),
-  );
-  return {
-    digests: digests.sort((a, b) => b.totalMs - a.totalMs).slice(0, MAX_DIGESTS),
-    failures: failures.sort((a, b) => b.atMs - a.atMs).slice(0, MAX_FAILURES),
-  };
-}
-
-export async function slowQueries(sql: SqlLayer): Promise<api.SlowQueries> {
-  const { globals } = sql.context;
-  return {
-    isLogOn: globals.number('slow_query_log') === 1,
-    thresholdMs: globals.number('long_query_time') * 1000,
-    queries: await systemRows(sql, SLOW_QUERIES_SQL),
-  };
 }
 
 function transactionOf(report: TransactionReport): api.OpenTransaction {
@@ -129,9 +71,12 @@ export async function loadActivityView(sql: SqlLayer): Promise<api.Activity> {
   });
   const idle = [...byId.values()].filter(({ isIdle, connectionId }) => isIdle && connectionId !== 0);
   return {
-    running,
-    waits: waits.sort((a, b) => b.waitedMs - a.waitedMs).slice(0, MAX_ROWS),
-    idle: idle.sort((a, b) => a.startedMs - b.startedMs).slice(0, MAX_ROWS),
+    running: running
+      .slice(0, LIST_ROWS)
+      .map((row) => ({ ...row, statement: row.statement && cutText(row.statement, MAX_STATEMENT_CHARACTERS) })),
+    waits: waits.sort((a, b) => b.waitedMs - a.waitedMs).slice(0, LIST_ROWS),
+    idle: topByEach(idle, LIST_ROWS, [({ startedMs }) => -startedMs, ({ locks }) => locks, ({ writes }) => writes]),
+    counts: { running: running.length, waits: waits.length, idle: idle.length },
   };
 }
 
@@ -161,7 +106,7 @@ export interface JobsOfAll extends api.Jobs {
 }
 
 export async function jobs(sql: SqlLayer): Promise<JobsOfAll> {
-  const [ddl, reports, known = []] = await Promise.all([
+  const [ddl, { reports }, known = []] = await Promise.all([
     systemRows<Omit<PlacedDdlJob, 'rows'> & { readonly tableId: number }>(sql, DDL_JOBS_SQL),
     gatewayDetails<JobsReport>(sql.context, 'jobs'),
     sql.context.backups?.jobs(),
@@ -173,14 +118,14 @@ export async function jobs(sql: SqlLayer): Promise<JobsOfAll> {
   const columnar = reports.flatMap(([gateway, report]) => report.columnar.map((job) => ({ ...job, gateway })));
   return {
     ddl: ddl.map(({ tableId, ...job }) => ({ ...job, rows: sql.catalog.statistics.rows(tableId) ?? null })),
-    backups: backups.sort((a, b) => b.startedMs - a.startedMs).slice(0, MAX_ROWS),
+    backups: backups.sort((a, b) => b.startedMs - a.startedMs),
     binlogBackup: await binlogBackup(sql),
     columnar: columnar.sort((a, b) => a.name.localeCompare(b.name) || a.gateway.localeCompare(b.gateway)),
   };
 }
 
 export async function replication(sql: SqlLayer): Promise<api.Replication> {
-  const [channels, reports] = await Promise.all([
+  const [channels, { reports }] = await Promise.all([
     systemRows<api.Channel>(sql, REPLICATION_CHANNELS_SQL),
     gatewayDetails<BinlogReadersReport>(sql.context, 'readers'),
   ]);

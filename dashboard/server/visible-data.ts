@@ -8,11 +8,11 @@ import { SqlError } from '../../engine/index.ts';
 import { parse } from '../../parser/index.ts';
 import { maySeeStatementSamples, type SqlLayer, type StatementAccess, tablesById } from '../../sql/index.ts';
 import type * as api from '../reports/api.ts';
+import { LARGEST_TABLES } from '../reports/api.ts';
+import { topByEach } from '../reports/lists.ts';
 import type { HeatAccess } from './heat-map.ts';
 import type { JobsOfAll } from './sql-views.ts';
 import type { Client } from './visitors.ts';
-
-const MAX_LARGEST_TABLES = 20;
 
 export class VisibleData implements HeatAccess {
   readonly #sql: SqlLayer;
@@ -40,21 +40,24 @@ export class VisibleData implements HeatAccess {
   }
 
   tables(all: readonly api.TableSize[]): readonly api.TableSize[] {
-    return all.filter(({ database, name }) => this.seesTable(database, name)).slice(0, MAX_LARGEST_TABLES);
+    const seen = all.filter(({ database, name }) => this.seesTable(database, name));
+    return topByEach(seen, LARGEST_TABLES, [({ bytes }) => bytes, ({ rows }) => rows]);
   }
 
   /** Even the text of a digest has the names of tables and columns. */
   statements(all: api.Statements): api.Statements {
-    return maySeeStatementSamples(this.#access) ? all : { digests: [], failures: [], isHidden: true };
+    if (maySeeStatementSamples(this.#access)) return all;
+    return { digests: [], failures: [], matchingDigests: 0, matchingFailures: 0, unreported: [], isHidden: true };
   }
 
   /** PROCESS shows the statements that are running, but not those that have finished. */
-  activity({ running, waits, idle }: api.Activity): api.Activity {
+  activity({ running, waits, idle, counts }: api.Activity): api.Activity {
     const seesFinished = this.readsTable('performance_schema', 'events_statements_history');
     const shown = (transaction: api.OpenTransaction): api.OpenTransaction =>
       transaction.isIdle && !seesFinished ? { ...transaction, statement: null } : transaction;
     return {
       running,
+      counts,
       waits: waits.map(({ waiter, holder, waitedMs, object }) => ({
         waiter: shown(waiter),
         holder: holder && shown(holder),

@@ -28,6 +28,7 @@ import {
   type SqlSessionFactory,
   type VerifiedCredentials,
 } from '../../sql/index.ts';
+import { NOBODY, TOKEN_HEADER } from '../reports/api.ts';
 import { LastKnownValue } from '../reports/last-known.ts';
 
 const ROOT = 'root';
@@ -87,6 +88,11 @@ function basicCredentials({ req }: Context): Credentials | undefined {
   return user === undefined || password === undefined ? undefined : { user, password };
 }
 
+function passwordRequired({ hasChallenge }: { readonly hasChallenge: boolean }): HTTPException {
+  const headers = hasChallenge ? { 'WWW-Authenticate': 'Basic realm="Shoal", charset="UTF-8"' } : {};
+  return new HTTPException(401, { res: new Response('An account with the PROCESS privilege is needed.', { headers }) });
+}
+
 export class VisitorAuthenticator {
   /** The CSRF token. Only a visitor can read it. */
   readonly token: string;
@@ -121,10 +127,19 @@ export class VisitorAuthenticator {
     if (isAdmitted && this.#sessions.loaded.hasGlobalPrivilege(given.user, host, 'PROCESS')) {
       return { user: given.user, host, tls, isLoggedIn: true };
     }
-    const headers = { 'WWW-Authenticate': 'Basic realm="Shoal", charset="UTF-8"' };
-    throw new HTTPException(401, {
-      res: new Response('An account with the PROCESS privilege is needed.', { headers }),
-    });
+    // The page explains the refusal itself. A challenge would open the browser's dialog at each of its polls.
+    throw passwordRequired({ hasChallenge: context.req.header(TOKEN_HEADER) === undefined });
+  }
+
+  /**
+   * A browser has no call that forgets basic authentication. It replaces the credentials of a realm if they are refused and
+   * others are accepted, so this accepts only a user who has no password, whom `authenticate` refuses.
+   */
+  forgetPassword(context: Context): Response {
+    if (context.req.header('authorization') === `Basic ${btoa(`${NOBODY}:`)}`) return context.body(null, 204);
+    throw isReadableOnNetwork(requestOf(context), this.#proxies)
+      ? this.#httpsRequired(context)
+      : passwordRequired({ hasChallenge: true });
   }
 
   /** Returns a redirect to HTTPS where that helps, and otherwise a refusal. */

@@ -1,16 +1,21 @@
 /** The small components from which the views are built. */
 
-import type { ComponentChildren } from 'preact';
-import { useEffect, useId, useRef, useState } from 'preact/hooks';
-import { percent } from '../format.ts';
+import { type ComponentChildren, type ComponentProps, createContext } from 'preact';
+import { useContext, useEffect, useId, useRef, useState } from 'preact/hooks';
+import { ageText, percent } from '../format.ts';
 import type { FetchState } from '../server.ts';
-import { spanMinutes, useObservable } from '../state.ts';
+import { SPANS_MINUTES, useSetting, useSpanMinutes } from '../state.ts';
 
 interface ChildrenProps {
   readonly children: ComponentChildren;
 }
 
 type TitleProps = Partial<ChildrenProps> & { readonly title: string };
+
+/** Is true for components whose data is no longer current. They show no state as good. */
+export const Outdated = createContext(false);
+/** Names the settings of what is inside a card. */
+export const CardTitle = createContext('');
 
 export function Card({ title, note, children }: TitleProps & { readonly note?: ComponentChildren }) {
   const id = useId();
@@ -20,7 +25,7 @@ export function Card({ title, note, children }: TitleProps & { readonly note?: C
         <h2 id={id}>{title}</h2>
         {note !== undefined && <div class="quiet">{note}</div>}
       </div>
-      {children}
+      <CardTitle.Provider value={title}>{children}</CardTitle.Provider>
     </section>
   );
 }
@@ -42,7 +47,7 @@ export function Failure({ children }: ChildrenProps) {
   );
 }
 
-/** Renders the data of a view, with the error of the latest request if that failed. */
+/** Renders the data of a view, with its age if the server or the latest request has failed. */
 export function Await<T>({
   view,
   children,
@@ -50,24 +55,48 @@ export function Await<T>({
   readonly view: FetchState<T>;
   readonly children: (data: T) => ComponentChildren;
 }) {
-  const { data, error } = view;
+  const { data, loadedMs, error } = view;
+  const isOutdated = useContext(Outdated) || error !== undefined;
   return (
     <>
-      {error !== undefined && (
+      {loadedMs === undefined && error !== undefined && <Failure>Failed to load: {error}</Failure>}
+      {loadedMs !== undefined && isOutdated && (
         <Failure>
-          {data === undefined ? 'Failed to load' : 'The data below is outdated'}: {error}
+          The data below is outdated. It is from {ageText(loadedMs)}. {error}
         </Failure>
       )}
-      {data !== undefined && children(data)}
+      <Outdated.Provider value={isOutdated}>{data !== undefined && children(data)}</Outdated.Provider>
       {data === undefined && error === undefined && <p class="loading quiet">Loading…</p>}
     </>
   );
 }
 
+/** Names the processes whose part of a figure is missing. */
+export function Unreported({ addresses }: { readonly addresses: readonly string[] }) {
+  if (addresses.length === 0) return null;
+  return <p class="notice">The figures are incomplete, because there is no report from {addresses.join(', ')}.</p>;
+}
+
+/** A button that acts once for a double click, and for a key that is held down. */
+export function OnceButton({ act, ...props }: Omit<ComponentProps<'button'>, 'ref'> & { readonly act: () => void }) {
+  return (
+    <button
+      {...props}
+      type="button"
+      onClick={({ detail }) => detail <= 1 && act()}
+      onKeyDown={(event) => event.repeat && event.key === 'Enter' && event.preventDefault()}
+    />
+  );
+}
+
 export type Tone = 'good' | 'warning' | 'bad' | 'info' | 'plain';
 
+function useShownTone(tone: Tone): Tone {
+  return useContext(Outdated) && tone === 'good' ? 'plain' : tone;
+}
+
 export function Badge({ tone, children }: ChildrenProps & { readonly tone: Tone }) {
-  return <span class={`badge ${tone}`}>{children}</span>;
+  return <span class={`badge ${useShownTone(tone)}`}>{children}</span>;
 }
 
 export function Meter({
@@ -82,7 +111,7 @@ export function Meter({
   return (
     <span class="meter">
       <span class="meter-track" aria-hidden="true">
-        <span class={tone} style={{ width: `${Math.min(1, share) * 100}%` }} />
+        <span class={useShownTone(tone)} style={{ width: `${Math.min(1, share) * 100}%` }} />
       </span>
       <span>{label ?? percent(share)}</span>
     </span>
@@ -108,19 +137,39 @@ export function Choice<T>({ label, options, value, onChange }: ChoiceProps<T>) {
   );
 }
 
-const TIME_SPANS = [
-  [5, '5 min'],
-  [15, '15 min'],
-  [60, '1 hour'],
-] as const;
-
 export function TimeSpanSelector() {
+  const [, setMinutes] = useSetting('minutes');
   return (
     <Choice<number>
       label="Time span"
-      options={TIME_SPANS}
-      value={useObservable(spanMinutes)}
-      onChange={(minutes) => spanMinutes.set(minutes)}
+      options={SPANS_MINUTES.map((minutes) => [minutes, minutes === 60 ? '1 hour' : `${minutes} min`])}
+      value={useSpanMinutes()}
+      onChange={(minutes) => setMinutes(String(minutes))}
+    />
+  );
+}
+
+const TYPING_PAUSE_MS = 250;
+
+/** Edits the setting `filter`. The server applies it, so it changes only after a pause in the typing. */
+export function FilterInput() {
+  const [filter, setFilter] = useSetting('filter');
+  const [typed, setTyped] = useState<string>();
+  useEffect(() => {
+    if (typed === undefined) return;
+    const timer = setTimeout(() => {
+      setFilter(typed);
+      setTyped(undefined);
+    }, TYPING_PAUSE_MS);
+    return () => clearTimeout(timer);
+  }, [typed]);
+  return (
+    <input
+      type="search"
+      aria-label="Filter"
+      placeholder="Filter"
+      value={typed ?? filter}
+      onInput={(event) => setTyped(event.currentTarget.value)}
     />
   );
 }

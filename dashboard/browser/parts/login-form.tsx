@@ -1,7 +1,7 @@
 /** The form that logs in to a database account. */
 
 import { useState } from 'preact/hooks';
-import { login, messageOf, postAction } from '../server.ts';
+import { logIn, messageOf } from '../server.ts';
 import { Failure } from './layout.tsx';
 
 export function LoginForm({ purpose, onLogin }: { readonly purpose: string; readonly onLogin?: () => void }) {
@@ -11,9 +11,7 @@ export function LoginForm({ purpose, onLogin }: { readonly purpose: string; read
     const fields = new FormData(form);
     setBusy(true);
     try {
-      login.set(
-        await postAction('login', { user: fields.get('user') as string, password: fields.get('password') as string }),
-      );
+      await logIn({ user: fields.get('user') as string, password: fields.get('password') as string });
       onLogin?.();
     } catch (thrown) {
       setError(messageOf(thrown));

@@ -1,5 +1,6 @@
 /** The banner with the problems of the cluster and their remedies. */
 
+import type { ComponentChildren } from 'preact';
 import type { Tone } from './layout.tsx';
 
 interface ShownProblem {
@@ -17,16 +18,25 @@ function Remedy({ text }: { readonly text: string }) {
 }
 
 /** Neighbouring problems with the same remedy show it once. */
-export function Problems({ problems, tone }: { readonly problems: readonly ShownProblem[]; readonly tone: Tone }) {
+export function Problems({
+  problems,
+  tone,
+  children,
+}: {
+  readonly problems: readonly ShownProblem[];
+  readonly tone: Tone;
+  readonly children?: ComponentChildren;
+}) {
   return (
     <div class={`problems ${tone}`} role="alert">
       <ul>
         {problems.map(({ message, remedy }, at) => (
-          <li key={message}>
+          <li key={at}>
             {message}
             {remedy !== undefined && remedy !== problems[at + 1]?.remedy && <Remedy text={remedy} />}
           </li>
         ))}
+        {children}
       </ul>
     </div>
   );

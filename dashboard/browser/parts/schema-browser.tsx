@@ -1,10 +1,13 @@
-/** A tree of the databases, tables and columns that the account may see. Each level is loaded when it is opened. */
+/** A tree of the databases, tables, routines and columns that the account may see. Each level is loaded when it is opened. */
 
 import { useEffect, useState } from 'preact/hooks';
 import { quoteIdentifier } from '../../../parser/quoting.ts';
-import type { SchemaObject } from '../../reports/api.ts';
+import { MAX_SCHEMA_OBJECTS, type SchemaObject } from '../../reports/api.ts';
+import { count } from '../format.ts';
 import { messageOf, postAction } from '../server.ts';
-import { Failure } from './layout.tsx';
+import { Failure, OnceButton } from './layout.tsx';
+
+const ROUTINE_KINDS = ['procedure', 'function'];
 
 interface LevelProps {
   /** Empty for the databases, a database for its tables, or a database and a table for its columns. */
@@ -27,9 +30,9 @@ function Branch({ object, path, ...rest }: LevelProps & { readonly object: Schem
         </summary>
         {isOpen && <SchemaBrowser path={own} {...rest} />}
       </details>
-      <button type="button" title={sql} aria-label={sql} onClick={() => rest.run(sql)}>
+      <OnceButton title={sql} aria-label={sql} act={() => rest.run(sql)}>
         {label}
-      </button>
+      </OnceButton>
     </li>
   );
 }
@@ -46,14 +49,17 @@ export function SchemaBrowser(props: LevelProps) {
   return (
     <ul class="schema">
       {objects.length === 0 && <li class="quiet">No tables</li>}
-      {objects.map((object) =>
-        table === undefined ? (
+      {objects.slice(0, MAX_SCHEMA_OBJECTS).map((object) =>
+        table === undefined && !ROUTINE_KINDS.includes(object.detail) ? (
           <Branch key={object.name} object={object} {...props} />
         ) : (
-          <li key={object.name}>
+          <li key={`${object.detail}\0${object.name}`}>
             {object.name} <span class="quiet">{object.detail}</span>
           </li>
         ),
+      )}
+      {objects.length > MAX_SCHEMA_OBJECTS && (
+        <li class="notice">Only the first {count(MAX_SCHEMA_OBJECTS)} are listed.</li>
       )}
     </ul>
   );

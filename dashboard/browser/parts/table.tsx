@@ -1,8 +1,11 @@
 /** A table whose numeric columns can be sorted. On a narrow screen, each row becomes a block of labelled values. */
 
 import type { ComponentChildren } from 'preact';
-import { useState } from 'preact/hooks';
-import type { Format } from '../format.ts';
+import { useContext } from 'preact/hooks';
+import { LIST_ROWS } from '../../reports/api.ts';
+import { count, type Format } from '../format.ts';
+import { useSetting } from '../state.ts';
+import { CardTitle } from './layout.tsx';
 
 export interface Column<Row> {
   readonly title: string;
@@ -31,10 +34,19 @@ interface TableProps<Row> {
   readonly keyOf: (row: Row) => string | number;
   /** Shown instead of a table without rows. */
   readonly empty: ComponentChildren;
+  /** The number of rows that are shown after sorting. */
+  readonly limit?: number;
+  /** The length of the whole list, if the server has sent only its top rows. */
+  readonly total?: number;
 }
 
-export function Table<Row>({ columns, rows, keyOf, empty }: TableProps<Row>) {
-  const [sortedBy, setSortedBy] = useState<string>();
+/** Says that a list is longer than what it shows. */
+export function CutNote({ shown, total }: { readonly shown: number; readonly total: number }) {
+  return total > shown ? <p class="quiet">{`The first ${count(shown)} of ${count(total)} are shown.`}</p> : null;
+}
+
+export function Table<Row>({ columns, rows, keyOf, empty, limit = LIST_ROWS, total = rows.length }: TableProps<Row>) {
+  const [sortedBy, setSortedBy] = useSetting(`sort-${useContext(CardTitle).toLowerCase().replaceAll(' ', '-')}`);
   if (rows.length === 0) return <>{empty}</>;
   const sortKey = columns.find(({ title }) => title === sortedBy)?.sortKey;
   const sorted = sortKey === undefined ? rows : rows.toSorted((a, b) => sortKey(b) - sortKey(a));
@@ -46,7 +58,7 @@ export function Table<Row>({ columns, rows, keyOf, empty }: TableProps<Row>) {
             {columns.map(({ title, kind, sortKey: isSortable }) => (
               <th key={title} scope="col" class={kind} aria-sort={title === sortedBy ? 'descending' : undefined}>
                 {isSortable ? (
-                  <button type="button" onClick={() => setSortedBy(title === sortedBy ? undefined : title)}>
+                  <button type="button" onClick={() => setSortedBy(title === sortedBy ? '' : title)}>
                     {title}
                   </button>
                 ) : (
@@ -57,7 +69,7 @@ export function Table<Row>({ columns, rows, keyOf, empty }: TableProps<Row>) {
           </tr>
         </thead>
         <tbody>
-          {sorted.map((row) => (
+          {sorted.slice(0, limit).map((row) => (
             <tr key={keyOf(row)}>
               {columns.map(({ title, kind, cell }) => (
                 <td key={title} class={kind} data-title={title}>
@@ -68,6 +80,7 @@ export function Table<Row>({ columns, rows, keyOf, empty }: TableProps<Row>) {
           ))}
         </tbody>
       </table>
+      <CutNote shown={Math.min(limit, rows.length)} total={total} />
     </div>
   );
 }

@@ -3,9 +3,9 @@
 import { useState } from 'preact/hooks';
 import type { Activity as Data, LockWait, OpenTransaction, RunningStatement, Status } from '../../reports/api.ts';
 import { count, duration, plural, seconds } from '../format.ts';
-import { Await, Badge, Card, Dialog, Empty, Failure, ViewHead } from '../parts/layout.tsx';
+import { Await, Badge, Card, Dialog, Empty, Failure, OnceButton, ViewHead } from '../parts/layout.tsx';
 import { LoginForm } from '../parts/login-form.tsx';
-import { column, numeric, Table, wideColumn } from '../parts/table.tsx';
+import { CutNote, column, numeric, Table, wideColumn } from '../parts/table.tsx';
 import { kill, LoginRequired, useView } from '../server.ts';
 
 interface KillTarget {
@@ -49,9 +49,9 @@ function KillDialog({ victim, onClose }: { readonly victim: KillTarget; readonly
       ) : (
         <>
           {error !== undefined && <Failure>{error.message}</Failure>}
-          <button type="button" class="danger primary" onClick={confirm}>
+          <OnceButton class="danger primary" act={confirm}>
             Kill
-          </button>
+          </OnceButton>
         </>
       )}
     </Dialog>
@@ -121,7 +121,7 @@ function ActivityLists({
   readonly nowMs: number;
   readonly choose: SelectKillTarget;
 }) {
-  const { waits, running, idle } = data;
+  const { waits, running, idle, counts } = data;
   return (
     <>
       <Card title="Lock waits">
@@ -134,6 +134,7 @@ function ActivityLists({
             ))}
           </ul>
         )}
+        <CutNote shown={waits.length} total={counts.waits} />
       </Card>
       <Card title="Running statements" note="longest first">
         <Table<RunningStatement>
@@ -141,11 +142,13 @@ function ActivityLists({
             wideColumn('Statement', ({ statement }) => <code class="clamped">{statement}</code>),
             numeric('Time', (row) => row.seconds, seconds),
             column('State', ({ state }) => state),
+            column('Connection', ({ id }) => id),
             column('Account', ({ account }) => account),
             column('Gateway', ({ gateway }) => gateway),
             column('Action', (row) => <KillButton victim={{ ...row, target: 'query' }} choose={choose} />, 'action'),
           ]}
           rows={running}
+          total={counts.running}
           keyOf={({ id }) => id}
           empty={<Empty title="No statement is running" />}
         />
@@ -159,6 +162,7 @@ function ActivityLists({
             numeric('Open for', ({ startedMs }) => Math.max(0, nowMs - startedMs), duration),
             numeric('Locks', ({ locks }) => locks, count),
             numeric('Writes', ({ writes }) => writes, count),
+            column('Connection', ({ connectionId }) => connectionId),
             column('Account', ({ account }) => account),
             column(
               'Action',
@@ -167,6 +171,7 @@ function ActivityLists({
             ),
           ]}
           rows={idle}
+          total={counts.idle}
           keyOf={({ connectionId }) => connectionId}
           empty={<Empty title="No connection is idle inside a transaction" />}
         />

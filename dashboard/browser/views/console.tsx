@@ -1,16 +1,18 @@
 /** The SQL console: an editor, the results of its statements, and the schema browser. */
 
 import { useRef, useState } from 'preact/hooks';
-import type { QueryOutcome, ResultSet } from '../../reports/api.ts';
+import type { QueryOutcome, ResultSet, SessionState } from '../../reports/api.ts';
 import { count, duration, plural } from '../format.ts';
-import { Badge, Card, Empty, Failure, ViewHead } from '../parts/layout.tsx';
+import { Badge, Card, Empty, Failure, OnceButton, ViewHead } from '../parts/layout.tsx';
 import { LoginForm } from '../parts/login-form.tsx';
 import { PlanTree } from '../parts/plan.tsx';
 import { SchemaBrowser } from '../parts/schema-browser.tsx';
-import { LoginRequired, login, messageOf, postAction } from '../server.ts';
+import { type FetchState, login, lostLogin, messageOf, NoResponse, postAction, usePolling } from '../server.ts';
 import { consoleDraft, useObservable } from '../state.ts';
 
-const CHANGES_SCHEMA = /\b(create|drop|alter|rename|flashback|restore)\b/i;
+/** Matches the statements that may change which objects exist, or which of them the session may see. */
+const CHANGES_SCHEMA = /\b(create|drop|alter|rename|flashback|restore|role|grant|revoke|call|execute)\b/i;
+const SESSION_INTERVAL_MS = 3000;
 
 function Result({ result: { columns, rows, affectedRows, warnings, isTruncated } }: { readonly result: ResultSet }) {
   const warned = warnings === 0 ? '' : `, ${plural(warnings, 'warning')}`;
@@ -37,7 +39,7 @@ function Result({ result: { columns, rows, affectedRows, warnings, isTruncated }
               <tr key={number}>
                 {row.map((value, at) => (
                   <td key={at} class={kinds[at]}>
-                    {value ?? <i class="quiet">NULL</i>}
+                    {value === null ? <i class="quiet">NULL</i> : <span>{value}</span>}
                   </td>
                 ))}
               </tr>
@@ -55,7 +57,8 @@ function Result({ result: { columns, rows, affectedRows, warnings, isTruncated }
   );
 }
 
-function Outcome({ outcome: { results, omittedResults, error } }: { readonly outcome: QueryOutcome }) {
+function Outcome({ outcome }: { readonly outcome: QueryOutcome }) {
+  const { results, omittedResults, error, stoppedAtLine, isCancelled, hasLostTransaction } = outcome;
   return (
     <>
       {results.map((result, at) => (
@@ -67,30 +70,66 @@ function Outcome({ outcome: { results, omittedResults, error } }: { readonly out
         </div>
       ))}
       {error !== null && <Failure>{error}</Failure>}
+      {hasLostTransaction && <Failure>The transaction was rolled back.</Failure>}
+      {(isCancelled || stoppedAtLine !== null) && (
+        <p class="notice">
+          {isCancelled && 'Cancelled. '}
+          {stoppedAtLine !== null && `The rest of the script, from line ${stoppedAtLine}, was not run.`}
+        </p>
+      )}
     </>
   );
 }
 
-function Workbench({ onSessionEnd }: { readonly onSessionEnd: () => void }) {
+/** Shows what the server says about the session, because it outlives the page and can change without it. */
+function SessionBadges({ session: { data, error } }: { readonly session: FetchState<SessionState> }) {
+  return (
+    <span class="tags">
+      {error !== undefined && <Badge tone="bad">session state unknown</Badge>}
+      {data?.inTransaction === true && <Badge tone="warning">open transaction</Badge>}
+      {data?.hasLocks === true && <Badge tone="warning">holds locks</Badge>}
+      {typeof data?.database === 'string' && <Badge tone="plain">{data.database}</Badge>}
+    </span>
+  );
+}
+
+function Workbench() {
   const text = useObservable(consoleDraft);
   const editor = useRef<HTMLTextAreaElement>(null);
+  /** Unlike a state, this is set before the next event. */
+  const currentRun = useRef<string | undefined>(undefined);
   const [outcome, setOutcome] = useState<QueryOutcome>();
   const [failure, setFailure] = useState<string>();
-  const [isRunning, setRunning] = useState(false);
+  const [isWaiting, setWaiting] = useState(false);
+  const [finishedRuns, setFinishedRuns] = useState(0);
   const [revision, setRevision] = useState(0);
-  const fail = (error: unknown): void =>
-    error instanceof LoginRequired ? onSessionEnd() : setFailure(messageOf(error));
+  const session = usePolling(`session ${finishedRuns}`, SESSION_INTERVAL_MS, (signal) =>
+    postAction('session', {}, signal),
+  );
   const run = (sql: string): void => {
-    if (isRunning || sql.trim() === '') return;
-    setRunning(true);
+    if (currentRun.current !== undefined || sql.trim() === '') return;
+    currentRun.current = crypto.getRandomValues(new Uint32Array(2)).join('-');
+    setWaiting(true);
     setFailure(undefined);
-    void postAction('query', { sql })
-      .then(setOutcome, fail)
+    setOutcome(undefined);
+    lostLogin.set(null);
+    void postAction('query', { sql, run: currentRun.current })
+      .then(setOutcome, (error: unknown) =>
+        setFailure(
+          `${messageOf(error)}${error instanceof NoResponse ? ' The statements may or may not have run.' : ''}`,
+        ),
+      )
       .then(() => {
-        setRunning(false);
+        currentRun.current = undefined;
+        setWaiting(false);
+        setFinishedRuns((number) => number + 1);
         if (CHANGES_SCHEMA.test(sql)) setRevision((number) => number + 1);
       });
   };
+  const cancel = (): void =>
+    void postAction('cancel', { run: currentRun.current }).catch((error: unknown) =>
+      setFailure(`Cancelling failed. ${messageOf(error)}`),
+    );
   const runEditor = (): void => {
     const { value = '', selectionStart = 0, selectionEnd = 0 } = editor.current ?? {};
     run(selectionStart === selectionEnd ? value : value.slice(selectionStart, selectionEnd));
@@ -98,18 +137,12 @@ function Workbench({ onSessionEnd }: { readonly onSessionEnd: () => void }) {
   const onKeyDown = (event: KeyboardEvent): void => {
     if (event.key !== 'Enter' || !(event.ctrlKey || event.metaKey)) return;
     event.preventDefault();
-    runEditor();
+    if (!event.repeat) runEditor();
   };
-  const session = (
-    <span class="tags">
-      {outcome?.inTransaction === true && <Badge tone="warning">open transaction</Badge>}
-      {typeof outcome?.database === 'string' && <Badge tone="plain">{outcome.database}</Badge>}
-    </span>
-  );
   return (
     <div class="workbench">
       <div>
-        <Card title="SQL" note={session}>
+        <Card title="SQL" note={<SessionBadges session={session} />}>
           <textarea
             ref={editor}
             aria-label="Statements"
@@ -122,25 +155,20 @@ function Workbench({ onSessionEnd }: { readonly onSessionEnd: () => void }) {
             onKeyDown={onKeyDown}
           />
           <div class="buttons">
-            <button type="button" class="primary" aria-disabled={isRunning} onClick={runEditor}>
-              {isRunning ? 'Running…' : 'Run'}
-            </button>
-            <button type="button" disabled={!isRunning} onClick={() => void postAction('cancel', {}).catch(fail)}>
+            <OnceButton class="primary" aria-disabled={isWaiting} act={runEditor}>
+              {isWaiting ? 'Running…' : 'Run'}
+            </OnceButton>
+            <button type="button" disabled={!isWaiting && session.data?.isRunning !== true} onClick={cancel}>
               Cancel
             </button>
             <span class="quiet">Ctrl+Enter runs the selection, or everything.</span>
           </div>
         </Card>
-        <Card
-          title="Results"
-          note={<output>{outcome && !isRunning && failure === undefined && duration(outcome.tookMs)}</output>}
-        >
-          {failure !== undefined ? (
-            <Failure>{failure}</Failure>
-          ) : outcome !== undefined ? (
-            <Outcome outcome={outcome} />
-          ) : (
-            <Empty title="Nothing has run yet" />
+        <Card title="Results" note={<output>{outcome && duration(outcome.tookMs)}</output>}>
+          {failure !== undefined && <Failure>{failure}</Failure>}
+          {outcome !== undefined && <Outcome outcome={outcome} />}
+          {(outcome ?? failure) === undefined && (
+            <Empty title={isWaiting ? 'Waiting for the result' : 'No results yet'} />
           )}
         </Card>
       </div>
@@ -153,34 +181,20 @@ function Workbench({ onSessionEnd }: { readonly onSessionEnd: () => void }) {
 
 export function Console() {
   const current = useObservable(login);
-  const [hasEnded, setEnded] = useState(false);
-  const logOut = (): void => {
-    const forget = (): void => login.set(null);
-    setEnded(false);
-    postAction('logout', {}).then(forget, forget);
-  };
+  const lost = useObservable(lostLogin);
   return (
     <>
-      <ViewHead title="Console">
-        {current !== null && (
-          <span class="buttons">
-            <span class="quiet">{current.account}</span>
-            <button type="button" onClick={logOut}>
-              Log out
-            </button>
-          </span>
-        )}
-      </ViewHead>
+      <ViewHead title="Console">{current !== null && <span class="quiet">{current.account}</span>}</ViewHead>
+      {lost !== null && (
+        <Failure>
+          The session of {lost} has ended. Any open transaction was rolled back, and its variables and locks are gone.
+        </Failure>
+      )}
       {current !== null ? (
-        <Workbench key={current.session} onSessionEnd={() => setEnded(true)} />
+        <Workbench key={current.session} />
       ) : (
         <Card title="Log in">
-          {hasEnded && (
-            <Failure>
-              The session has ended, and the statement was not run. Any open transaction was rolled back.
-            </Failure>
-          )}
-          <LoginForm purpose="Statements run with the privileges of this account." onLogin={() => setEnded(false)} />
+          <LoginForm purpose="Statements run with the privileges of this account." />
         </Card>
       )}
     </>

@@ -1,12 +1,12 @@
-/** The heat map of reads or writes by key range over time, and the busiest ranges as a table. */
+/** The reads or writes of each table and index, their heat map by key range over time, and the busiest ranges. */
 
 import { useEffect, useRef, useState } from 'preact/hooks';
-import type { HeatGroup, HeatMap, Status } from '../../reports/api.ts';
-import { clockTime, compactNumber, decimal } from '../format.ts';
-import { Await, Card, Choice, Empty, TimeSpanSelector, ViewHead } from '../parts/layout.tsx';
-import { column, numeric, Table, wideColumn } from '../parts/table.tsx';
+import type { HeatGroup, HeatMap, Rates, Status, TableLoad } from '../../reports/api.ts';
+import { clockTime, compactNumber, count, decimal, duration } from '../format.ts';
+import { Await, Card, Choice, Empty, FilterInput, TimeSpanSelector, Unreported, ViewHead } from '../parts/layout.tsx';
+import { type Column, column, numeric, Table, wideColumn } from '../parts/table.tsx';
 import { useView } from '../server.ts';
-import { spanMinutes, type Theme, theme, useObservable } from '../state.ts';
+import { type Theme, theme, useObservable, useSetting, useSpanMinutes } from '../state.ts';
 
 type Kind = 'reads' | 'writes';
 type Color = readonly [red: number, green: number, blue: number];
@@ -35,6 +35,7 @@ const COLOR_SCALES: Readonly<Record<Theme, readonly Color[]>> = {
 const ROW_PIXELS = 6;
 const MIN_GROUP_PIXELS = 36;
 const BUSIEST_RANGES = 10;
+const BUSIEST_TABLES = 20;
 const LEGEND = [Array.from({ length: 64 }, (_, at) => ((at + 1) / 64) ** 2)];
 
 function colorOf(share: number, ramp: readonly Color[]): string {
@@ -97,8 +98,7 @@ function HeatMapChart({ map, kind }: { readonly map: HeatMap; readonly kind: Kin
   const [pointed, setPointed] = useState('Point at a cell for its key range and rate.');
   const groups = map.groups.filter(({ rows }) => rows.some((row) => row[kind].some((value) => value > 0)));
   const highest = Math.max(...groups.flatMap(({ rows }) => rows.map((row) => Math.max(...row[kind]))));
-  if (groups.length === 0)
-    return <Empty title={`No ${kind} in this time span`}>Load appears here within twenty seconds.</Empty>;
+  if (groups.length === 0) return <Empty title="No range has been busy" />;
   const describe = (group: HeatGroup, row: number, column: number): void => {
     const { range, [kind]: values } = group.rows[row]!;
     const keys = range === '' ? '' : `, keys ${range}`;
@@ -128,7 +128,12 @@ function HeatMapChart({ map, kind }: { readonly map: HeatMap; readonly kind: Kin
           />
           <div class="heat-keys quiet">
             <span>{group.rows[0]?.range.split(' – ')[0]}</span>
-            <span>{group.rows.at(-1)?.range.split(' – ').at(-1)}</span>
+            <span>
+              {group.rows
+                .findLast(({ range }) => range !== '')
+                ?.range.split(' – ')
+                .at(-1)}
+            </span>
           </div>
         </div>
       ))}
@@ -144,29 +149,67 @@ function HeatMapChart({ map, kind }: { readonly map: HeatMap; readonly kind: Kin
   );
 }
 
+function rateColumns<Row>(ratesOf: (row: Row) => Rates): Column<Row>[] {
+  return [
+    numeric('Mean', (row) => ratesOf(row).mean, decimal),
+    numeric('Peak', (row) => ratesOf(row).peak, decimal),
+    numeric('Latest', (row) => ratesOf(row).latest, decimal),
+  ];
+}
+
+function TableLoads({ map, kind }: { readonly map: HeatMap; readonly kind: Kind }) {
+  const { startMs, columnMs, columns, knownMs, tables, matchingTables, hasOther } = map;
+  const endMs = startMs + columns * columnMs;
+  const busy = tables.filter((load) => load[kind].total > 0).sort((a, b) => b[kind].total - a[kind].total);
+  return (
+    <>
+      <Table<TableLoad>
+        columns={[
+          wideColumn('Table', ({ table }) => table),
+          column('Index', ({ index }) => index || '(rows)'),
+          ...rateColumns<TableLoad>((load) => load[kind]),
+          numeric('Total keys', (load) => load[kind].total, count),
+        ]}
+        rows={busy}
+        limit={BUSIEST_TABLES}
+        total={matchingTables > tables.length ? matchingTables : busy.length}
+        keyOf={({ table, index }) => `${table}\0${index}`}
+        empty={<Empty title={`No ${kind} in this time span`}>Load appears here within twenty seconds.</Empty>}
+      />
+      <p class="quiet">
+        Mean and Total keys cover the {duration(knownMs)} up to{' '}
+        <time dateTime={new Date(endMs).toISOString()}>{clockTime(endMs)}</time>, and Latest the last{' '}
+        {duration(columnMs)} of them. {kind === 'reads' && 'Reads from columnar replicas are not counted.'}
+      </p>
+      {hasOther && (
+        <p class="notice">
+          So many tables were busy at once that the least busy were counted as Other. Their own figures may be too low.
+        </p>
+      )}
+    </>
+  );
+}
+
 function BusiestRanges({ map, kind }: { readonly map: HeatMap; readonly kind: Kind }) {
   const ranges = map.groups.flatMap((group) =>
     group.rows.map(({ range, [kind]: values }) => ({
       name: nameOf(group),
-      range,
-      mean: values.reduce((sum, value) => sum + value, 0) / values.length,
+      range: range || (group.rows.length === 1 ? 'all' : 'unknown'),
+      mean: (values.reduce((sum, value) => sum + value, 0) * map.columnMs) / map.knownMs,
       peak: Math.max(...values),
       latest: values.at(-1) ?? 0,
     })),
   );
+  type Range = (typeof ranges)[number];
   return (
-    <Table<(typeof ranges)[number]>
+    <Table<Range>
       columns={[
         wideColumn('Table', ({ name }) => name),
-        column('Keys', ({ range }) => range || 'all'),
-        numeric('Mean', ({ mean }) => mean, decimal),
-        numeric('Peak', ({ peak }) => peak, decimal),
-        numeric('Latest', ({ latest }) => latest, decimal),
+        column('Keys', ({ range }) => range),
+        ...rateColumns<Range>((rates) => rates),
       ]}
-      rows={ranges
-        .filter(({ peak }) => peak > 0)
-        .sort((a, b) => b.mean - a.mean)
-        .slice(0, BUSIEST_RANGES)}
+      rows={ranges.filter(({ peak }) => peak > 0).sort((a, b) => b.mean - a.mean)}
+      limit={BUSIEST_RANGES}
       keyOf={({ name, range }) => `${name} ${range}`}
       empty={<Empty title="No range has been busy" />}
     />
@@ -188,22 +231,28 @@ export function Heat({ status }: { readonly status: Status }) {
 }
 
 function HeatOfStores() {
-  const [kind, setKind] = useState<Kind>('reads');
-  const view = useView('heat', 10_000, `?minutes=${useObservable(spanMinutes)}`);
+  const [setting, setKind] = useSetting('kind');
+  const kind = setting === 'writes' ? 'writes' : 'reads';
+  const view = useView('heat', 5000, { minutes: useSpanMinutes(), filter: useSetting('filter')[0] });
   const unit = `keys ${kind === 'reads' ? 'read' : 'written'} per second`;
   return (
     <>
       <ViewHead title="Heat map">
+        <FilterInput />
         <Choice<Kind> label="Kind of load" options={KINDS} value={kind} onChange={setKind} />
         <TimeSpanSelector />
       </ViewHead>
       <Await view={view}>
         {(map) => (
           <>
-            <Card title="Key ranges over time" note={unit}>
+            <Unreported addresses={map.unreported} />
+            <Card title="Tables and indexes" note={`${unit}, counted`}>
+              <TableLoads map={map} kind={kind} />
+            </Card>
+            <Card title="Key ranges over time" note={`${unit}, estimated from samples`}>
               <HeatMapChart key={kind} map={map} kind={kind} />
             </Card>
-            <Card title="Busiest ranges" note={unit}>
+            <Card title="Busiest ranges" note={`${unit}, estimated from samples`}>
               <BusiestRanges map={map} kind={kind} />
             </Card>
           </>

@@ -94,7 +94,7 @@ function JobLists({
   );
   return (
     <>
-      <Card title="Schema changes" note="running and recent">
+      <Card title="Schema changes" note="the latest 30, running ones first">
         <Table<DdlJob>
           columns={[
             wideColumn('Job', ({ type, name }) => (

@@ -1,12 +1,12 @@
 /** The present load, the graphs, the ways to connect and the largest tables. */
 
-import type { GraphName, History, Status, TableSize } from '../../reports/api.ts';
+import { type GraphName, type History, LARGEST_TABLES, type Status, type TableSize } from '../../reports/api.ts';
 import { bytes, compactNumber, count, decimal, duration, type Format, percent, seconds } from '../format.ts';
 import { Graph } from '../parts/graph.tsx';
 import { Await, Card, CopyButton, Empty, LabeledValueList, TimeSpanSelector, ViewHead } from '../parts/layout.tsx';
 import { numeric, Table, wideColumn } from '../parts/table.tsx';
 import { useView } from '../server.ts';
-import { spanMinutes, useObservable } from '../state.ts';
+import { useSpanMinutes } from '../state.ts';
 
 const GRAPHS: readonly (readonly [name: GraphName, title: string, unit: string, format: Format])[] = [
   ['queries', 'Queries', 'per second', compactNumber],
@@ -34,11 +34,11 @@ function Tiles({ status: { load, members, nodes } }: { readonly status: Status }
   const up = members.filter((member) => member.state === 'Up').length;
   const isKnown = up > 0;
   const tiles = [
-    ['Queries per second', decimal(load.queriesPerSecond)],
-    ['p50 latency', duration(load.p50Ms)],
-    ['p99 latency', duration(load.p99Ms)],
-    ['Errors per second', decimal(load.errorsPerSecond)],
-    ['Connections', count(load.connections)],
+    ['Queries per second', decimal(load?.queriesPerSecond)],
+    ['p50 latency', duration(load?.p50Ms)],
+    ['p99 latency', duration(load?.p99Ms)],
+    ['Errors per second', decimal(load?.errorsPerSecond)],
+    ['Connections', count(load?.connections)],
     nodes.length > 0
       ? ['Nodes up', `${nodes.filter(({ isDown }) => !isDown).length} of ${nodes.length}`]
       : ['Processes up', `${up} of ${members.length}`],
@@ -103,40 +103,48 @@ function ConnectionInstructions({ status, database }: { readonly status: Status;
 }
 
 export function Overview({ status }: { readonly status: Status }) {
-  const history = useView('history', 5000, `?minutes=${useObservable(spanMinutes)}`);
+  const history = useView('history', 5000, { minutes: useSpanMinutes() });
   const tables = useView('tables', 30_000);
+  // A server without tables has nothing in its graphs yet, and its user wants to connect.
+  const isNew = tables.data?.length === 0;
+  const connectAndTables = (
+    <div class="grid">
+      <Card title="Connect">
+        <ConnectionInstructions status={status} database={tables.data?.[0]?.database ?? ''} />
+      </Card>
+      <Card title="Largest tables" note={`the top ${LARGEST_TABLES}, estimated`}>
+        <Await view={tables}>
+          {(rows) => (
+            <Table<TableSize>
+              columns={[
+                wideColumn('Table', ({ database, name }) => `${database}.${name}`),
+                numeric('Rows', (table) => table.rows, count),
+                numeric('Size', (table) => table.bytes, bytes),
+              ]}
+              rows={rows}
+              limit={LARGEST_TABLES}
+              total={0}
+              keyOf={({ database, name }) => `${database}.${name}`}
+              empty={
+                <Empty title="There are no tables yet">
+                  Create one in the <a href="#console">console</a>.
+                </Empty>
+              }
+            />
+          )}
+        </Await>
+      </Card>
+    </div>
+  );
   return (
     <>
       <ViewHead title="Overview">
         <TimeSpanSelector />
       </ViewHead>
       <Tiles status={status} />
+      {isNew && connectAndTables}
       <Await view={history}>{(data) => <Graphs history={data} status={status} />}</Await>
-      <div class="grid">
-        <Card title="Connect">
-          <ConnectionInstructions status={status} database={tables.data?.[0]?.database ?? ''} />
-        </Card>
-        <Card title="Largest tables" note="estimated">
-          <Await view={tables}>
-            {(rows) => (
-              <Table<TableSize>
-                columns={[
-                  wideColumn('Table', ({ database, name }) => `${database}.${name}`),
-                  numeric('Rows', (table) => table.rows, count),
-                  numeric('Size', (table) => table.bytes, bytes),
-                ]}
-                rows={rows}
-                keyOf={({ database, name }) => `${database}.${name}`}
-                empty={
-                  <Empty title="There are no tables yet">
-                    Create one in the <a href="#console">console</a>.
-                  </Empty>
-                }
-              />
-            )}
-          </Await>
-        </Card>
-      </div>
+      {!isNew && connectAndTables}
     </>
   );
 }

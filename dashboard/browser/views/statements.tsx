@@ -1,7 +1,7 @@
 /** Statement digests, slow queries and failed statements. Selecting one shows its details and its plan. */
 
-import { useState } from 'preact/hooks';
-import type { Digest, FailedStatement, SlowQuery } from '../../reports/api.ts';
+import { useRef } from 'preact/hooks';
+import type { Digest, FailedStatement, SlowQuery, StatementText } from '../../reports/api.ts';
 import { count, decimal, digestText, duration, timestampText } from '../format.ts';
 import {
   Await,
@@ -10,15 +10,17 @@ import {
   Choice,
   Dialog,
   Empty,
+  FilterInput,
   type LabeledValue,
   LabeledValueList,
   Meter,
+  Unreported,
   ViewHead,
 } from '../parts/layout.tsx';
 import { StatementPlan } from '../parts/plan.tsx';
 import { column, numeric, Table, wideColumn } from '../parts/table.tsx';
 import { useView } from '../server.ts';
-import { openInConsole, route, useObservable } from '../state.ts';
+import { linkTo, openInConsole, useRoute, useSetting } from '../state.ts';
 
 const INTERVAL_MS = 10_000;
 const OTHER_DIGESTS = '(statements beyond the limit on digests)';
@@ -30,21 +32,23 @@ const TABS = [
 ] as const;
 
 interface Details {
+  /** Names the statement in the address. */
+  readonly id: string;
   readonly database: string | null;
   readonly text: string;
   /** The statement to explain. */
-  readonly sample: string | null;
+  readonly sample: StatementText | null;
   readonly facts: readonly LabeledValue[];
 }
 
 interface ListProps {
-  readonly matches: (...texts: readonly (string | null)[]) => boolean;
-  readonly show: (details: Details) => void;
+  readonly filter: string;
 }
 
-function StatementButton({ details, show }: { readonly details: Details; readonly show: ListProps['show'] }) {
+function StatementButton({ details }: { readonly details: Details }) {
+  const [, show] = useSetting('show');
   return (
-    <button type="button" class="statement" onClick={() => show(details)}>
+    <button type="button" class="statement" onClick={() => show(details.id)}>
       <code class="clamped">{details.text}</code>
     </button>
   );
@@ -63,6 +67,7 @@ function Hidden() {
 function digestDetails(digest: Digest): Details {
   const perExecution = (total: number): string => decimal(total / digest.count);
   return {
+    id: digest.id,
     database: digest.database,
     text: digestText(digest.text ?? OTHER_DIGESTS),
     sample: digest.sample,
@@ -85,8 +90,9 @@ function digestDetails(digest: Digest): Details {
 
 function slowDetails(query: SlowQuery): Details {
   return {
+    id: `${query.gateway}-${query.atMs}`,
     database: query.database,
-    text: query.statement,
+    text: query.statement.text,
     sample: query.statement,
     facts: [
       ['Database', query.database || '–'],
@@ -100,36 +106,43 @@ function slowDetails(query: SlowQuery): Details {
   };
 }
 
-function Digests({ matches, show }: ListProps) {
+function NoMatch({ filter, title }: ListProps & { readonly title: string }) {
+  return <Empty title={filter === '' ? title : 'No statement matches the filter'} />;
+}
+
+function Digests({ filter }: ListProps) {
   return (
     <Card title="Digests" note="by total time since each gateway started">
-      <Await view={useView('statements', INTERVAL_MS)}>
-        {({ digests, isHidden }) =>
+      <Await view={useView('statements', INTERVAL_MS, { filter })}>
+        {({ digests, matchingDigests, unreported, isHidden }) =>
           isHidden ? (
             <Hidden />
           ) : (
-            <Table<Digest>
-              columns={[
-                wideColumn('Statement', (digest) => <StatementButton details={digestDetails(digest)} show={show} />),
-                column('Database', ({ database }) => database ?? '–'),
-                {
-                  title: 'Total time',
-                  sortKey: ({ totalMs }) => totalMs,
-                  cell: ({ totalMs }) => (
-                    <Meter share={totalMs / (digests[0]?.totalMs || 1)} label={duration(totalMs)} />
-                  ),
-                },
-                numeric('Count', (digest) => digest.count, count),
-                numeric('Mean', (digest) => digest.totalMs / digest.count, duration),
-                numeric('p99', ({ p99Ms }) => p99Ms, duration),
-                numeric('Mean rows read', (digest) => digest.rowsExamined / digest.count, count),
-              ]}
-              rows={digests.filter(({ text, database }) => matches(digestText(text ?? ''), database))}
-              keyOf={({ database, text }) => `${database} ${text}`}
-              empty={
-                <Empty title={digests.length === 0 ? 'No statement has run yet' : 'No statement matches the filter'} />
-              }
-            />
+            <>
+              <Unreported addresses={unreported} />
+              <Table<Digest>
+                columns={[
+                  wideColumn('Statement', (digest) => <StatementButton details={digestDetails(digest)} />),
+                  column('Database', ({ database }) => database ?? '–'),
+                  {
+                    title: 'Total time',
+                    sortKey: ({ totalMs }) => totalMs,
+                    cell: ({ totalMs }) => (
+                      <Meter share={totalMs / (digests[0]?.totalMs || 1)} label={duration(totalMs)} />
+                    ),
+                  },
+                  numeric('Count', (digest) => digest.count, count),
+                  numeric('Mean', (digest) => digest.totalMs / digest.count, duration),
+                  numeric('p99', ({ p99Ms }) => p99Ms, duration),
+                  numeric('Mean rows read', (digest) => digest.rowsExamined / digest.count, count),
+                ]}
+                rows={digests}
+                total={matchingDigests}
+                keyOf={({ id }) => id}
+                empty={<NoMatch filter={filter} title="No statement has run yet" />}
+              />
+              <ShownDetails rows={digests} detailsOf={digestDetails} />
+            </>
           )
         }
       </Await>
@@ -137,8 +150,8 @@ function Digests({ matches, show }: ListProps) {
   );
 }
 
-function SlowQueries({ matches, show }: ListProps) {
-  const view = useView('slow', INTERVAL_MS);
+function SlowQueries({ filter }: ListProps) {
+  const view = useView('slow', INTERVAL_MS, { filter });
   const { isLogOn = true, thresholdMs } = view.data ?? {};
   const logOff = (
     <Empty title="The slow query log is off">
@@ -152,34 +165,31 @@ function SlowQueries({ matches, show }: ListProps) {
   return (
     <Card title="Slow queries" note={isLogOn ? `slower than ${duration(thresholdMs)}, newest first` : 'the log is off'}>
       <Await view={view}>
-        {({ queries }) => (
-          <Table<SlowQuery>
-            columns={[
-              wideColumn('Statement', (query) => <StatementButton details={slowDetails(query)} show={show} />),
-              column('Account', ({ account }) => account),
-              numeric('Duration', ({ tookMs }) => tookMs, duration),
-              numeric('Rows read', ({ rowsExamined }) => rowsExamined, count),
-              numeric('Finished', ({ atMs }) => atMs, timestampText),
-            ]}
-            rows={queries.filter(({ statement, account, database }) => matches(statement, account, database))}
-            keyOf={({ gateway, atMs }) => `${gateway} ${atMs}`}
-            empty={
-              queries.length > 0 ? (
-                <Empty title="No statement matches the filter" />
-              ) : isLogOn ? (
-                <Empty title="No statement has been slow" />
-              ) : (
-                logOff
-              )
-            }
-          />
+        {({ queries, matching, unreported }) => (
+          <>
+            <Unreported addresses={unreported} />
+            <Table<SlowQuery>
+              columns={[
+                wideColumn('Statement', (query) => <StatementButton details={slowDetails(query)} />),
+                column('Account', ({ account }) => account),
+                numeric('Duration', ({ tookMs }) => tookMs, duration),
+                numeric('Rows read', ({ rowsExamined }) => rowsExamined, count),
+                numeric('Finished', ({ atMs }) => atMs, timestampText),
+              ]}
+              rows={queries}
+              total={matching}
+              keyOf={({ gateway, atMs }) => `${gateway} ${atMs}`}
+              empty={isLogOn || filter !== '' ? <NoMatch filter={filter} title="No statement has been slow" /> : logOff}
+            />
+            <ShownDetails rows={queries} detailsOf={slowDetails} />
+          </>
         )}
       </Await>
     </Card>
   );
 }
 
-function Failures({ matches }: ListProps) {
+function Failures({ filter }: ListProps) {
   const cell = ({ statement, digest, errno, message }: FailedStatement) => (
     <>
       <code class="clamped">{statement ?? digest ?? OTHER_DIGESTS}</code>
@@ -190,26 +200,26 @@ function Failures({ matches }: ListProps) {
   );
   return (
     <Card title="Errors" note="the latest failure of each digest">
-      <Await view={useView('statements', INTERVAL_MS)}>
-        {({ failures, isHidden }) =>
+      <Await view={useView('statements', INTERVAL_MS, { filter })}>
+        {({ failures, matchingFailures, unreported, isHidden }) =>
           isHidden ? (
             <Hidden />
           ) : (
-            <Table<FailedStatement>
-              columns={[
-                wideColumn('Statement', cell),
-                column('Database', ({ database }) => database ?? '–'),
-                numeric('Failures', (failure) => failure.count, count),
-                numeric('Latest', ({ atMs }) => atMs, timestampText),
-              ]}
-              rows={failures.filter(({ statement, digest, message, database }) =>
-                matches(statement, digest, message, database),
-              )}
-              keyOf={({ database, digest }) => `${database} ${digest}`}
-              empty={
-                <Empty title={failures.length === 0 ? 'No statement has failed' : 'No statement matches the filter'} />
-              }
-            />
+            <>
+              <Unreported addresses={unreported} />
+              <Table<FailedStatement>
+                columns={[
+                  wideColumn('Statement', cell),
+                  column('Database', ({ database }) => database ?? '–'),
+                  numeric('Failures', (failure) => failure.count, count),
+                  numeric('Latest', ({ atMs }) => atMs, timestampText),
+                ]}
+                rows={failures}
+                total={matchingFailures}
+                keyOf={({ id }) => id}
+                empty={<NoMatch filter={filter} title="No statement has failed" />}
+              />
+            </>
           )
         }
       </Await>
@@ -217,49 +227,58 @@ function Failures({ matches }: ListProps) {
   );
 }
 
-function DetailsDialog({ details, onClose }: { readonly details: Details; readonly onClose: () => void }) {
-  const { database, text, sample, facts } = details;
+/** Shows the row that the address names. The dialog stays if a refresh takes the row out of the list. */
+function ShownDetails<Row>({
+  rows,
+  detailsOf,
+}: {
+  readonly rows: readonly Row[];
+  readonly detailsOf: (row: Row) => Details;
+}) {
+  const [id, show] = useSetting('show');
+  const shown = useRef<Details | undefined>(undefined);
+  if (id === '') return null;
+  shown.current = [...rows.map(detailsOf), shown.current].find((details) => details?.id === id);
+  if (shown.current === undefined) return null;
+  const { database, text, sample, facts } = shown.current;
   return (
-    <Dialog title="Statement" onClose={onClose}>
+    <Dialog title="Statement" onClose={() => show('')}>
       <pre>{text}</pre>
       <LabeledValueList facts={facts} />
-      {sample !== null && sample !== text && (
+      {sample !== null && sample.text !== text && (
         <>
           <h3>Sample</h3>
-          <pre>{sample}</pre>
+          <pre>{sample.text}</pre>
         </>
       )}
       <h3>Plan</h3>
       {sample === null ? (
         <p class="quiet">No sample of this statement is kept, so it cannot be explained.</p>
+      ) : sample.isCut ? (
+        <p class="quiet">The statement was cut, so its plan is not known. Run EXPLAIN on the whole statement.</p>
       ) : (
-        <StatementPlan database={database} sql={sample} />
+        <StatementPlan database={database} sql={sample.text} />
       )}
     </Dialog>
   );
 }
 
 export function Statements() {
-  const tab = useObservable(route);
-  const [filter, setFilter] = useState('');
-  const [details, show] = useState<Details>();
-  const matches: ListProps['matches'] = (...texts) =>
-    texts.join(' ').toLowerCase().includes(filter.trim().toLowerCase());
+  const tab = useRoute();
+  const [filter] = useSetting('filter');
   const List = tab === 'statements/slow' ? SlowQueries : tab === 'statements/errors' ? Failures : Digests;
   return (
     <>
       <ViewHead title="Statements">
-        <input
-          type="search"
-          aria-label="Filter"
-          placeholder="Filter"
-          value={filter}
-          onInput={(event) => setFilter(event.currentTarget.value)}
+        <FilterInput />
+        <Choice<string>
+          label="List"
+          options={TABS}
+          value={tab}
+          onChange={(route) => location.assign(linkTo(route, 'filter', 'minutes'))}
         />
-        <Choice<string> label="List" options={TABS} value={tab} onChange={(hash) => location.assign(`#${hash}`)} />
       </ViewHead>
-      <List matches={matches} show={show} />
-      {details !== undefined && <DetailsDialog details={details} onClose={() => show(undefined)} />}
+      <List filter={filter} />
     </>
   );
 }

@@ -50,11 +50,11 @@ function Memory({ memory: { budgetBytes, parts } }: { readonly memory: NonNullab
 }
 
 function MemberBox({ member, status }: { readonly member: Member; readonly status: Status }) {
-  const { role, address, state, store, disk, labels, startedMs } = member;
+  const { role, address, node, state, store, disk, labels, startedMs } = member;
   const { nowMs, problemDetails } = status;
   const conditions = new Set(problemDetails.flatMap((one) => (one.address === address ? [one.condition] : [])));
   const regions =
-    store === null
+    store === null || state === 'Down'
       ? []
       : ([
           ['Regions', count(store.regions)],
@@ -68,6 +68,7 @@ function MemberBox({ member, status }: { readonly member: Member; readonly statu
         <Badge tone={toneOf(state)}>{state}</Badge>
       </div>
       <div class="tags">
+        {node !== null && <Badge tone="plain">node {node}</Badge>}
         {role === 'store' && store !== null && <Badge tone="plain">store {store.id}</Badge>}
         {[...conditions].map((condition) => (
           <Badge key={condition} tone="warning">
@@ -84,8 +85,8 @@ function MemberBox({ member, status }: { readonly member: Member; readonly statu
         facts={[
           ['Version', member.version || '–'],
           ['Uptime', duration(startedMs === 0 ? null : Math.max(0, nowMs - startedMs))],
-          ['CPU', percent(member.cpuCores)],
-          ['Memory', bytes(member.memoryBytes)],
+          [node === null ? 'CPU' : 'Node CPU', percent(member.cpuCores)],
+          [node === null ? 'Memory' : 'Node memory', bytes(member.memoryBytes)],
           ...regions,
         ]}
       />
@@ -139,6 +140,12 @@ function ReplicationTables({ replication: { readers, channels } }: { readonly re
   );
 }
 
+function upText(members: readonly Member[]): string {
+  const [up, unknown] = ['Up', 'Unknown'].map((wanted) => members.filter(({ state }) => state === wanted).length);
+  if (unknown === members.length) return `${unknown} of unknown state`;
+  return `${up} of ${members.length} up${unknown === 0 ? '' : `, ${unknown} unknown`}`;
+}
+
 export function Topology({ status }: { readonly status: Status }) {
   const { members } = status;
   const replication = useView('replication', 5000);
@@ -147,16 +154,13 @@ export function Topology({ status }: { readonly status: Status }) {
       <ViewHead title="Topology" />
       {ROLES.map(([role, title]) => {
         const some = members.filter((member) => member.role === role);
-        const note =
-          role === 'server'
-            ? 'all roles in one process'
-            : `${some.filter(({ state }) => state === 'Up').length} of ${some.length} up`;
+        const note = role === 'server' ? 'all roles in one process' : upText(some);
         return (
           some.length > 0 && (
             <Card key={role} title={title} note={note}>
               <ul class="members">
                 {some.map((member) => (
-                  <MemberBox key={member.address} member={member} status={status} />
+                  <MemberBox key={`${member.address} ${member.node}`} member={member} status={status} />
                 ))}
               </ul>
             </Card>

@@ -35,6 +35,8 @@ export interface DetailRequest {
   readonly topic: string;
   /** Limits a history to the entries after this Unix time. */
   readonly sinceMs: number;
+  /** Plain JSON whose meaning depends on the topic. Only gateways receive it. */
+  readonly argument?: unknown;
 }
 
 /** Collects the reports of the cluster's processes. */

@@ -73,6 +73,8 @@ export class SessionProcess implements Process {
   currentText: (() => string) | undefined;
   /** How far a command that runs many statements has come. It precedes their state in the process list. */
   progress: string | undefined;
+  /** False keeps the statements out of the digests, for those that a monitoring tool of the server runs. */
+  isInDigests = true;
   readonly #session: MonitoredSession;
   readonly #activity: AccountActivity;
   #command: ProcessCommand = 'Sleep';
@@ -346,9 +348,9 @@ export class SessionProcess implements Process {
       const message = sample === sent ? withoutForeignQuote(error.message, sent) : '';
       const failure = { errno: error.errno, sqlState: error.sqlState, message };
       finished.setFailure(failure);
-      summary.recordFailure(failure, sample, endedMs);
+      if (this.isInDigests) summary.recordFailure(failure, sample, endedMs);
     }
-    summary.addExecution(finished);
+    if (this.isInDigests) summary.addExecution(finished);
     this.#activity.statementsOf(summary.event).add(finished);
     if (this.transaction.inTransaction) this.#saveLastSqlText(text, summary.mayLock);
     if (server.logs.watchesEnds || tookMs > state.longQueryMs) this.#logStatementEnd(tookMs, summary, error);

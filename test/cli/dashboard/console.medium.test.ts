@@ -129,7 +129,7 @@ test('the SQL console limits the size of requests and results', () =>
     const wide = await resultOf(`${series} SELECT REPEAT('x', 5000) FROM n`);
     assert.ok(wide.isTruncated && wide.rows.length < 600 && wide.rows[0]?.[0]?.endsWith('x…'));
     const script = await root.act('query', { sql: `${'DO 1; '.repeat(30)} SELECT x'00ff'` });
-    assert.deepEqual([script.omittedResults, script.results.at(-1)?.rows], [11, [['0x00ff']]]);
+    assert.deepEqual([script.omittedResults, script.results.at(-1)?.rows], [11, [['0x00FF']]]);
     assert.equal((await root.post('query', { sql: 1 })).status, 400);
   }));
 

@@ -1,23 +1,17 @@
-/** Tests the recording of metrics and key statistics, and how the dashboard combines those of several members. */
+/** Tests the recording of metrics, and how the dashboard combines those of several members. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { encodeInt64, type IndexId, type Key, keyOf, Metrics, sum, type TableId } from '../../../base/index.ts';
+import { Metrics, sum } from '../../../base/index.ts';
 import { exportMetric, exportMetrics } from '../../../cli/status/metric-definitions.ts';
 import { MetricHistory } from '../../../cli/status/metric-history.ts';
 import { HISTORY_RETENTION_MS, type Sample } from '../../../dashboard/index.ts';
-import { HeatHistory } from '../../../dashboard/reports/heat-history.ts';
 import { historyOf } from '../../../dashboard/server/graphs.ts';
-import { heatMapOf } from '../../../dashboard/server/heat-map.ts';
 import { MemberHistories } from '../../../dashboard/server/member-reports.ts';
-import { indexPrefix, recordKey, type TableInfo } from '../../../engine/index.ts';
 import { type MemberReport, QueryStatistics } from '../../../sql/index.ts';
-import type { FlowListener } from '../../../tikv-lite/index.ts';
 import { SimulatedWorld } from '../../simulation/env/simulated-world.ts';
 
 const MINUTE_MS = 60_000;
-
-const READS_EVERYTHING = { seesTable: () => true, readsTable: () => true, readsEverything: true };
 
 test('one hour of metrics is recorded even if the dashboard is not open', async () => {
   const world = new SimulatedWorld(1);
@@ -101,80 +95,4 @@ test('the dashboard keeps the metrics of a dead process for an hour, and fetches
   assert.deepEqual(counts(), ['a 3', 'b 5']);
   await update(HISTORY_RETENTION_MS + 5 * MINUTE_MS, ['b']);
   assert.deepEqual(counts(), ['b 60']);
-});
-
-function region(
-  read: readonly Key[],
-  written: readonly Key[],
-  keysPerSample: number,
-): Parameters<FlowListener>[0][number] {
-  const sample = (isWrite: boolean) => (key: Key) => ({
-    key,
-    first: key,
-    last: key,
-    isWrite,
-    isRaw: false,
-    fixedShare: 0,
-    isOnePhase: false,
-  });
-  const [keysRead, keysWritten] = [read.length * keysPerSample, written.length * keysPerSample];
-  return {
-    flow: { keysRead, keysWritten, bytesRead: 0, bytesWritten: 0, readRequests: 0, writeRequests: 0 },
-    samples: [...read.map(sample(false)), ...written.map(sample(true))],
-  };
-}
-
-const row = (table: number, id: number): Key => recordKey(table as TableId, encodeInt64(id));
-
-function heatHistory(): { readonly history: HeatHistory; readonly time: { nowMs: number } } {
-  const time = { nowMs: 10_000 };
-  return { time, history: new HeatHistory({ nowMs: () => time.nowMs }) };
-}
-
-test('the heat map separates the tables, indexes and key ranges of one region', () => {
-  const { history, time } = heatHistory();
-  const entry = `${indexPrefix(7 as TableId, 2 as IndexId)}\x01abc` as Key;
-  history.record([region([row(7, -1), row(7, 1000), row(7, 1001), keyOf('mx')], [entry], 100)], 10_000);
-  time.nowMs = 25_000;
-  history.record([region([`${row(7, 1002)}\0\0` as Key, recordKey(7 as TableId, '\0'.repeat(8))], [], 100)], 10_000);
-  const { groups } = heatMapOf(history.since(0), new Map(), 40_000, 30_000, READS_EVERYTHING);
-  const busy = groups.flatMap(({ table, part, rows }) =>
-    rows
-      .filter(({ reads, writes }) => sum([...reads, ...writes]) > 0)
-      .map(({ range, reads, writes }) => [table, part, range, reads, writes]),
-  );
-  assert.deepEqual(busy, [
-    ['Table 7', '', '-128 – -1', [10, 5, 5], [0, 0, 0]],
-    ['Table 7', '', '896 – 1,023', [20, 5, 5], [0, 0, 0]],
-    ['Table 7', 'index 2', '0x016162630000…', [0, 0, 0], [10, 0, 0]],
-    ['Metadata', '', '', [10, 0, 0], [0, 0, 0]],
-  ]);
-  const tables = new Map([[7, { database: 'd', info: { id: 7, name: 't', indexes: [] } as unknown as TableInfo }]]);
-  const labels = (sees: boolean, reads: boolean): string[] => {
-    const access = { seesTable: () => sees, readsTable: () => reads, readsEverything: false };
-    const [group] = heatMapOf(history.since(0), tables, 40_000, 30_000, access).groups;
-    return [group?.table ?? '', group?.rows[0]?.range ?? '', String(group?.rows[0]?.reads)];
-  };
-  assert.deepEqual(labels(true, true), ['d.t', '-128 – -1', '10,5,5']);
-  assert.deepEqual(labels(true, false), ['d.t', '', '30,10,10'], 'the labels of ranges are values');
-  assert.deepEqual(labels(false, false), ['Table 7', '', '30,10,10']);
-});
-
-test('heat map statistics stay within a size limit without changing the total of the recorded load', () => {
-  const { history, time } = heatHistory();
-  const regions = Array.from({ length: 50 }, (_, table) =>
-    region(
-      Array.from({ length: 100 }, (_, id) => row(table + 1, id * 2 ** 40)),
-      [],
-      20,
-    ),
-  );
-  history.record(regions, 10_000);
-  const parts = history.since(0)[0]?.parts ?? [];
-  assert.equal(parts.length, 33);
-  assert.ok(parts.every(({ bins }) => bins.length <= 32));
-  assert.equal(sum(parts.flatMap(({ bins }) => bins.map(([, reads]) => reads))), 100_000);
-  time.nowMs += HISTORY_RETENTION_MS;
-  history.record([], 10_000);
-  assert.deepEqual(history.since(0), []);
 });

@@ -49,7 +49,7 @@ test('the dashboard shows failed statements with their errors, the tables and th
   assert.deepEqual([state, port, members.map(({ role }) => role)], ['healthy', server.sqlPort, ['server']]);
   const heap = members[0]?.memory?.parts.find(({ name }) => name === 'heap');
   assert.ok(heap !== undefined && heap.usedBytes > 0 && heap.limitBytes < Number(members[0]?.memory?.budgetBytes));
-  assert.ok(load.queriesPerSecond > 0, 'the first request sees the load');
+  assert.ok(Number(load?.queriesPerSecond) > 0, 'the first request sees the load');
   assert.equal((await dashboard.view('jobs')).ddl[0]?.name, 'shop.item');
   assert.deepEqual(await dashboard.view('replication'), { readers: [], channels: [] });
   assert.equal((await dashboard.view('slow')).isLogOn, false);

@@ -1,11 +1,18 @@
 /** Operates the dashboard in a tab of Chromium, by the roles and labels that a user sees. */
 
 import assert from 'node:assert/strict';
+import { setTimeout as delay } from 'node:timers/promises';
 import type { Browser, BrowserContextOptions, Locator, Page } from 'playwright-core';
 
 /** A name or value that must stay text. */
 export const MARKUP = '<img src=x onerror=alert(1)>';
 const TIMEOUT_MS = 90_000;
+const POLL_MS = 200;
+
+/** The part of the DOM's type that is needed, as the tests are compiled without the DOM. */
+interface TableRow {
+  readonly cells: ArrayLike<{ readonly textContent: string }>;
+}
 
 export class DashboardPage {
   readonly page: Page;
@@ -50,8 +57,19 @@ export class DashboardPage {
 
   /** Returns the rows of the list in a card, each with its cells by the titles of their columns. */
   async rows(card: string): Promise<Record<string, string>[]> {
-    const [titles = [], ...rows] = (await this.card(card).locator('tr').allInnerTexts()).map((row) => row.split('\t'));
-    return rows.map((cells) => Object.fromEntries(titles.map((title, at) => [title.trim(), cells[at]?.trim() ?? ''])));
+    const [titles = [], ...rows] = await this.card(card)
+      .locator('tr')
+      .evaluateAll((all) => all.map((row: TableRow) => Array.from(row.cells, ({ textContent }) => textContent)));
+    return rows.map((cells) => Object.fromEntries(titles.map((title, at) => [title, cells[at] ?? ''])));
+  }
+
+  /** Reads the page until `read` returns something, for a state that no locator can describe. */
+  async until<T>(read: () => Promise<T | undefined | false>): Promise<T> {
+    for (const endMs = Date.now() + TIMEOUT_MS; Date.now() < endMs; await delay(POLL_MS)) {
+      const found = await read();
+      if (found !== undefined && found !== false) return found;
+    }
+    assert.fail(`${read} found nothing in this page:\n${await this.page.locator('body').innerText()}`);
   }
 
   /** Fills in the login form that is shown. */

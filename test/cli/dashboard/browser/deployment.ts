@@ -6,6 +6,10 @@ import { startNodes } from '../../../support/node-cluster.ts';
 import { startServer } from '../../../support/server-process.ts';
 
 export const DEPLOYMENTS = ['one server', 'three nodes'] as const;
+/** `SHOAL_TEST_DEPLOYMENT` selects one of them, for a short run. */
+export const SELECTED_DEPLOYMENTS = DEPLOYMENTS.filter(
+  (kind) => kind === (process.env['SHOAL_TEST_DEPLOYMENT'] ?? kind),
+);
 
 /** A process that serves SQL and the dashboard. */
 export interface Server {

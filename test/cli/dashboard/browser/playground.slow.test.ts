@@ -153,6 +153,15 @@ test('every dashboard view fits a screen that is 400 pixels wide, also in the da
   await page.locator('html[data-theme=light]').waitFor();
 });
 
+test('a dead gateway stays in the count after it has been evicted', async () => {
+  process.kill(playground.part('sql-1').pid, 'SIGKILL');
+  // A schema change waits for the eviction.
+  await (await connect('sql-2')).query('CREATE TABLE shop.later (id INT)');
+  await dashboard.show('Topology');
+  for (let refresh = 0; refresh < 3; refresh++) await page.waitForResponse(/api\/status/);
+  await dashboard.card('SQL gateways').getByText('1 of 2 up').waitFor();
+});
+
 test('the header says which store is down, and when the cluster cannot serve', async () => {
   const store = playground.part('store-2');
   process.kill(store.pid, 'SIGKILL');
