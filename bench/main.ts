@@ -15,6 +15,7 @@ import { runColumnar } from './columnar/main.ts';
 import { runConnections } from './connections/main.ts';
 import { runContention } from './contention/main.ts';
 import { runDashboard } from './dashboard/main.ts';
+import { runDashboardViews } from './dashboard/views.ts';
 import { runFill } from './disk/fill.ts';
 import { runSlowReads } from './disk/slow-reads.ts';
 import { runDml } from './dml/main.ts';
@@ -61,6 +62,7 @@ const benchmarks: Readonly<Record<string, (argv: readonly string[]) => Promise<n
   connections: runConnections,
   contention: runContention,
   dashboard: runDashboard,
+  'dashboard-views': runDashboardViews,
   dml: runDml,
   embedded: runEmbedded,
   events: (argv) => runAnalytics(events, argv),
