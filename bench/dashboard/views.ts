@@ -16,6 +16,8 @@ import { launchChromium } from '../../test/support/chromium.ts';
 import { median } from '../oltp/side-by-side.ts';
 
 const GOAL_MS = 1000;
+const GIVE_UP_MS = 30_000;
+const POLL_MS = 20;
 const CLIENTS = 6;
 /** Longer than the server keeps the result of a view. */
 const CACHE_MS = 2100;
@@ -65,9 +67,10 @@ async function timeViews(dashboard: DashboardPage, url: string, rounds: number):
     const startMs = performance.now();
     await open();
     // Playwright's own waiting backs off to half a second.
-    await page.waitForFunction(`document.querySelector(${JSON.stringify(selector)}) !== null`, undefined, {
-      polling: 'raf',
-    });
+    while ((await page.locator(selector).count()) === 0) {
+      if (performance.now() - startMs > GIVE_UP_MS) throw new Error(`the view ${name} did not open`);
+      await delay(POLL_MS);
+    }
     times.set(name, [...(times.get(name) ?? []), Math.round(performance.now() - startMs)]);
   };
   for (let round = 0; round < rounds; round++) {
