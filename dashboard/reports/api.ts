@@ -263,8 +263,9 @@ export interface HeatMap {
   readonly knownMs: number;
   /** The stores whose recent load is unknown. */
   readonly unreported: readonly string[];
-  /** Whether stores had so many busy tables that they counted some of them together. */
-  readonly hasOther: boolean;
+  /** Shoal's internal load, and that of the tables which a store counted together because too many were busy. */
+  readonly metadata: Pick<TableLoad, 'reads' | 'writes'>;
+  readonly other: Pick<TableLoad, 'reads' | 'writes'>;
   /** The top by each rate, among `matchingTables`. */
   readonly tables: readonly TableLoad[];
   readonly matchingTables: number;

@@ -12,9 +12,17 @@ export function topByEach<Row>(
   limit: number,
   measures: readonly ((row: Row) => number)[],
 ): Row[] {
-  const orders = measures.map((measure) => rows.toSorted((a, b) => measure(b) - measure(a)));
-  const kept = new Set(orders.flatMap((order) => order.slice(0, limit)));
-  return (orders[0] ?? []).filter((row) => kept.has(row));
+  const kept = new Set<Row>();
+  for (const measure of measures) {
+    // Sorting plain numbers is several times faster than sorting the rows.
+    const values = Float64Array.from(rows.map(measure));
+    const least = values.toSorted().at(-limit) ?? Number.NEGATIVE_INFINITY;
+    const above = rows.filter((_, at) => values[at]! > least);
+    const tied = rows.filter((_, at) => values[at] === least);
+    for (const row of [...above, ...tied].slice(0, limit)) kept.add(row);
+  }
+  const [first = () => 0] = measures;
+  return [...kept].sort((a, b) => first(b) - first(a));
 }
 
 /** The page shows digests without their backticks and with fewer spaces, so a filter ignores both. */

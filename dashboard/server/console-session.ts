@@ -131,8 +131,12 @@ export class ConsoleSession {
 
   /** Interrupts the running statement, and skips the rest of its script. A run that has not arrived yet is refused. */
   cancel(run?: string): void {
-    this.#lastRun = run ?? this.#lastRun;
-    if (this.#runningScript === undefined) return;
+    if (this.#runningScript === undefined) {
+      this.#lastRun = run ?? this.#lastRun;
+      return;
+    }
+    // The cancellation of an earlier run may arrive late.
+    if (run !== undefined && run !== this.#lastRun) return;
     this.#isCancelled = true;
     this.#client.kill('query');
   }

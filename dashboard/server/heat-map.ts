@@ -20,7 +20,7 @@ const MAX_DELAY_MS = 60_000;
 type Summaries = Pick<TableLoad, 'reads' | 'writes'>;
 
 const MEASURES = (['reads', 'writes'] as const).flatMap((kind) =>
-  (['total', 'peak', 'latest'] as const).map((rate) => (load: Summaries) => load[kind][rate]),
+  (['total', 'peak', 'latest'] as const).map((rate) => (tally: Tally) => summariesOf(tally)[kind][rate]),
 );
 
 /** What a visitor may know. The labels of key ranges are values of the table. */
@@ -46,6 +46,7 @@ export interface HeatRequest {
   readonly access: HeatAccess;
 }
 
+/** The load that belongs to no single table has an empty name. */
 interface Title extends Pick<TableLoad, 'table' | 'index'> {
   readonly partition?: string | undefined;
   readonly found?: FoundTable;
@@ -56,11 +57,11 @@ interface Tally {
   readonly title: Title;
   readonly load: Load;
   readonly bins: TimedBins[];
+  summaries?: Summaries;
 }
 
 function titleOf(tableId: number, indexId: number, names: Pick<TableNames, 'find'>, access: HeatAccess): Title {
-  if (tableId === METADATA_TABLE_ID) return { table: 'Metadata', index: '' };
-  if (tableId === OTHER_TABLE_ID) return { table: 'Other', index: '' };
+  if (tableId === METADATA_TABLE_ID || tableId === OTHER_TABLE_ID) return { table: '', index: String(tableId) };
   const found = names.find(tableId, indexId);
   const unnamedIndex = indexId === 0 ? '' : String(indexId);
   if (found === undefined || !access.seesTable(found.database, found.name))
@@ -91,8 +92,9 @@ function timeAxisOf(stores: readonly StoreHistory[], { nowMs, spanMs }: HeatRequ
   return { startMs, columnMs, columns, knownMs: endMs - Math.max(startMs, firstMs) };
 }
 
-function summariesOf({ load }: Tally): Summaries {
-  return { reads: load.summary('reads'), writes: load.summary('writes') };
+/** Is called once the load is complete. */
+function summariesOf(tally: Tally): Summaries {
+  return (tally.summaries ??= { reads: tally.load.summary('reads'), writes: tally.load.summary('writes') });
 }
 
 function groupOf({ title, load, bins }: Tally, access: HeatAccess): HeatGroup {
@@ -125,7 +127,6 @@ export function heatMapOf(
         memoized(partitions, `${key}\0${title.partition}`, title.partition === undefined ? () => whole : create),
       ];
     });
-  let hasOther = false;
   for (const { atMs, intervalMs, totals, parts } of stores.flatMap(({ rounds }) => rounds)) {
     const period = { fromMs: atMs - intervalMs, toMs: atMs };
     if (totals === undefined || period.toMs <= axis.startMs || period.fromMs >= endMs) continue;
@@ -133,16 +134,12 @@ export function heatMapOf(
       const [whole, part] = talliesOf(tableId, indexId);
       whole.load.add(period, reads, writes);
       if (part !== whole) part.load.add(period, reads, writes);
-      hasOther ||= tableId === OTHER_TABLE_ID;
     }
     for (const heat of parts) talliesOf(heat.tableId, heat.indexId)[1].bins.push({ ...heat, ...period });
   }
-  const matching = (tallies: ReadonlyMap<string, Tally>): (Tally & Summaries)[] =>
-    [...tallies.values()]
-      .filter(({ title }) => matchesFilter(filter, title.table, title.index))
-      .map((tally) => ({ ...tally, ...summariesOf(tally) }));
-  const loads = matching(tables).map(({ title: { table, index }, reads, writes }) => ({ table, index, reads, writes }));
-  const isInternal = ({ table }: HeatGroup): number => Number(table === 'Metadata' || table === 'Other');
+  const matching = (tallies: ReadonlyMap<string, Tally>): Tally[] =>
+    [...tallies.values()].filter(({ title }) => title.table !== '' && matchesFilter(filter, title.table, title.index));
+  const loads = matching(tables);
   const isLate = ({ state, rounds }: StoreHistory): boolean =>
     state === 'current'
       ? rounds.slice(-1).some(({ atMs, totals }) => atMs < endMs || totals === undefined)
@@ -150,11 +147,16 @@ export function heatMapOf(
   return {
     ...axis,
     unreported: stores.filter(isLate).map(({ address }) => address),
-    hasOther,
-    tables: topByEach(loads, LIST_ROWS, MEASURES),
+    metadata: summariesOf(talliesOf(METADATA_TABLE_ID, 0)[0]),
+    other: summariesOf(talliesOf(OTHER_TABLE_ID, 0)[0]),
+    tables: topByEach(loads, LIST_ROWS, MEASURES).map((tally) => ({
+      table: tally.title.table,
+      index: tally.title.index,
+      ...summariesOf(tally),
+    })),
     matchingTables: loads.length,
     groups: topByEach(matching(partitions), MAX_GROUPS, MEASURES)
       .map((tally) => groupOf(tally, access))
-      .sort((a, b) => isInternal(a) - isInternal(b) || a.table.localeCompare(b.table) || a.part.localeCompare(b.part)),
+      .sort((a, b) => a.table.localeCompare(b.table) || a.part.localeCompare(b.part)),
   };
 }

@@ -1,6 +1,6 @@
 /** The views about tables, transactions, jobs and replication. Each covers all gateways. */
 
-import { physicalMsOf, type Ts } from '../../base/index.ts';
+import { physicalMsOf, sum, type Ts } from '../../base/index.ts';
 import { clusterTransactions, lockText, type SqlLayer, type TransactionReport, tablesById } from '../../sql/index.ts';
 import type * as api from '../reports/api.ts';
 import { LIST_ROWS } from '../reports/api.ts';
@@ -14,10 +14,6 @@ const MAX_STATEMENT_CHARACTERS = 1023;
 const RUNNING_STATEMENTS_SQL = `SELECT ID AS id, INSTANCE AS gateway, CONCAT(USER, '@', HOST) AS account, DB AS \`database\`, TIME AS seconds,
   STATE AS state, LEFT(INFO, ${MAX_STATEMENT_CHARACTERS + 1}) AS statement FROM information_schema.CLUSTER_PROCESSLIST
   WHERE COMMAND NOT IN ('Sleep', 'Binlog Dump', 'Binlog Dump GTID') AND ID <> 0 ORDER BY TIME DESC, ID`;
-
-const TABLE_SIZES_SQL = `SELECT TABLE_SCHEMA AS \`database\`, TABLE_NAME AS name, TABLE_ROWS AS \`rows\`, DATA_LENGTH + INDEX_LENGTH AS bytes
-  FROM information_schema.TABLES
-  WHERE TABLE_TYPE = 'BASE TABLE' AND TABLE_SCHEMA NOT IN ('mysql', 'sys', 'performance_schema') ORDER BY 1, 2`;
 
 const DDL_JOBS_SQL = `SELECT JOB_ID AS id, CONCAT_WS('.', j.DB_NAME, NULLIF(j.TABLE_NAME, '')) AS name,
   j.DB_NAME AS \`database\`, j.TABLE_NAME AS \`table\`, JOB_TYPE AS type, STATE AS state,
@@ -35,9 +31,14 @@ const REPLICATION_CHANNELS_SQL = `SELECT CHANNEL_NAME AS name, CONCAT(HOST, ':',
   JOIN performance_schema.replication_connection_status r USING (CHANNEL_NAME)
   JOIN performance_schema.replication_applier_status_by_worker a USING (CHANNEL_NAME) ORDER BY CHANNEL_NAME`;
 
-/** A visitor is shown the largest of these that it may see. */
-export function tableSizes(sql: SqlLayer): Promise<readonly api.TableSize[]> {
-  return systemRows(sql, TABLE_SIZES_SQL);
+/** Has the figures of information_schema.TABLES, but a query of it takes too long with many tables. */
+export async function tableSizes({ catalog, context }: SqlLayer): Promise<readonly api.TableSize[]> {
+  return [...tablesById(catalog.snapshot()).values()].flatMap(({ database, info }) => {
+    if (info.view !== undefined) return [];
+    const { rows, dataBytes, indexBytes } = context.sharedPlanner.statistics.summary(info);
+    const indexes = info.indexes.filter(({ state }) => state === 'public');
+    return { database, name: info.name, rows, bytes: dataBytes + sum(indexes.map(indexBytes)) };
+  });
 }
 
 function transactionOf(report: TransactionReport): api.OpenTransaction {

@@ -188,6 +188,7 @@ export function Console() {
       {lost !== null && (
         <Failure>
           The session of {lost} has ended. Any open transaction was rolled back, and its variables and locks are gone.
+          No statement has run in it since.
         </Failure>
       )}
       {current !== null ? (

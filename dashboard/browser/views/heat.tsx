@@ -158,7 +158,7 @@ function rateColumns<Row>(ratesOf: (row: Row) => Rates): Column<Row>[] {
 }
 
 function TableLoads({ map, kind }: { readonly map: HeatMap; readonly kind: Kind }) {
-  const { startMs, columnMs, columns, knownMs, tables, matchingTables, hasOther } = map;
+  const { startMs, columnMs, columns, knownMs, tables, matchingTables, metadata, other } = map;
   const endMs = startMs + columns * columnMs;
   const busy = tables.filter((load) => load[kind].total > 0).sort((a, b) => b[kind].total - a[kind].total);
   return (
@@ -179,11 +179,13 @@ function TableLoads({ map, kind }: { readonly map: HeatMap; readonly kind: Kind 
       <p class="quiet">
         Mean and Total keys cover the {duration(knownMs)} up to{' '}
         <time dateTime={new Date(endMs).toISOString()}>{clockTime(endMs)}</time>, and Latest the last{' '}
-        {duration(columnMs)} of them. {kind === 'reads' && 'Reads from columnar replicas are not counted.'}
+        {duration(columnMs)} of them. Shoal’s own metadata adds {decimal(metadata[kind].mean)} per second.{' '}
+        {kind === 'reads' && 'Reads from columnar replicas are not counted.'}
       </p>
-      {hasOther && (
+      {other[kind].total > 0 && (
         <p class="notice">
-          So many tables were busy at once that the least busy were counted as Other. Their own figures may be too low.
+          So many tables were busy at once that {decimal(other[kind].mean)} keys per second of the least busy were
+          counted together. The figures of those tables are too low.
         </p>
       )}
     </>

@@ -105,8 +105,8 @@ test('the heat map separates the tables, indexes and key ranges of one region', 
     ['Table 7', '', '-128 – -1', [0, 10, 10], [0, 0, 0]],
     ['Table 7', '', '896 – 1,023', [0, 20, 10], [0, 0, 0]],
     ['Table 7', 'index 2', '0x016162630000…', [0, 0, 0], [0, 10, 0]],
-    ['Metadata', '', '', [0, 10, 0], [0, 0, 0]],
   ]);
+  assert.equal(mapOf([store.report()]).metadata.reads.total, 100);
   const labels = (sees: boolean, reads: boolean, filter = ''): unknown[] => {
     const access = { seesTable: () => sees, readsTable: () => reads, readsEverything: false };
     const [group] = mapOf([store.report()], { access, filter }, {}).groups;
@@ -189,7 +189,7 @@ test('the history stays within its limits without changing the total of the reco
   assert.deepEqual([parts.length, totals.length], [32, MAX_TABLES_AND_INDEXES + 1]);
   assert.ok(parts.every(({ bins }) => bins.length <= 32));
   assert.equal(sum(totals.map(([, , reads]) => reads)), 20 * keys.length);
-  assert.ok(mapOf([store.report()]).hasOther);
+  assert.equal(mapOf([store.report()]).other.reads.total, 20 * 40 * (300 - MAX_TABLES_AND_INDEXES));
   store.nowMs += HISTORY_RETENTION_MS;
   assert.equal(store.round([], [], 0).history.since(0).length, 1);
 });

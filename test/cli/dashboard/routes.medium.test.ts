@@ -38,13 +38,15 @@ function basic(user: string, password: string): Record<string, string> {
 
 test('the dashboard shows failed statements with their errors, the tables and the server', async () => {
   await client.query('CREATE DATABASE shop');
-  await client.query('CREATE TABLE shop.item (id INT PRIMARY KEY)');
+  await client.query('CREATE TABLE shop.item (id INT PRIMARY KEY, n INT, KEY (n))');
   await assert.rejects(client.query("SELECT 'x' FROM shop.missing"));
   const dashboard = await DashboardClient.open(server.statusPort);
   const [failure] = (await dashboard.view('statements')).failures;
   assert.equal(failure?.statement, "SELECT 'x' FROM shop.missing");
   assert.equal(failure.message, "Table 'shop.missing' doesn't exist");
-  assert.equal((await dashboard.view('tables'))[0]?.name, 'item');
+  const [sizes] = await client.query(`SELECT TABLE_SCHEMA AS \`database\`, TABLE_NAME AS name, TABLE_ROWS AS \`rows\`,
+    DATA_LENGTH + INDEX_LENGTH AS bytes FROM information_schema.TABLES WHERE TABLE_SCHEMA = 'shop'`);
+  assert.deepEqual(await dashboard.view('tables'), sizes);
   const { state, port, members, load } = await dashboard.view('status');
   assert.deepEqual([state, port, members.map(({ role }) => role)], ['healthy', server.sqlPort, ['server']]);
   const heap = members[0]?.memory?.parts.find(({ name }) => name === 'heap');
