@@ -149,7 +149,7 @@ export { asColumnValue } from './expression/assignment/column-value.ts';
 export type { JsonMember, OnEmptyOrErrorAction } from './expression/assignment/json-member.ts';
 export { CONDITIONAL_FUNCTIONS, converter } from './expression/cast/cast.ts';
 export { isNarrowing, resolveCast, resolveCollate, resolveConvertUsing } from './expression/cast/explicit-cast.ts';
-export { castNode, castToOwnDigits } from './expression/cast/implicit-cast.ts';
+export { castNode, castTo, castToOwnDigits } from './expression/cast/implicit-cast.ts';
 export { isBooleanCall } from './expression/cast/json-cast.ts';
 export { isPlaceholder, jsonEqualityKey } from './expression/cast/operand-cast.ts';
 export { temporalOf } from './expression/cast/temporal-cast.ts';

@@ -12,9 +12,10 @@ import { isInTimestampRange } from '../assignment/assign-temporal.ts';
 import type { ResolveOptions } from '../definition.ts';
 import { reportDataError, reportTruncated } from '../diagnostics.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
-import type { ColumnExpression, Expression } from '../expression.ts';
+import { type ColumnExpression, callOf, type Expression } from '../expression.ts';
 import { isNumeric, isTemporal } from '../functions/type-groups.ts';
-import { comparedDateOf, isPlaceholder, isVariable } from './operand-cast.ts';
+import { booleanType, withNullable } from '../result-types.ts';
+import { comparedDateOf, isPlaceholder, isRuntimeConstant, isVariable } from './operand-cast.ts';
 import { timeConverter } from './temporal-cast.ts';
 import { valueFormatterOf } from './text-of.ts';
 
@@ -36,6 +37,21 @@ export function checkTemporalOperands(args: readonly Expression[], options: Reso
       if (isSuitable) return;
       const [kind, text] = [name === 'timestamp' ? 'datetime' : name, valueFormatterOf(arg.type)(value)];
       reportDataError(context, sqlErrors.incorrectTemporalForColumn(kind, text, column.name, 1));
+    });
+  }
+}
+
+/** Reports a blank string as a bound of a TIME column. MySQL reads it as an integer if the other bound is a time. */
+export function checkTimeBounds([value, ...bounds]: readonly Expression[], options: ResolveOptions): void {
+  if (value === undefined || !isTemporalColumn(value) || value.type.class !== 'time') return;
+  const isWritten = (bound: Expression): boolean => isString(bound) || isNumeric(bound.type.class);
+  if (!bounds.every((bound) => isWritten(bound) && isRuntimeConstant(bound) && !isVariable(bound))) return;
+  const areEqual = bounds.every(isString) ? callOf('=', bounds, booleanType()) : undefined;
+  for (const bound of bounds.filter(isString)) {
+    const type = withNullable(bound.type, true);
+    const operand = areEqual ? callOf('if', [areEqual, { kind: 'constant', value: null, type }, bound], type) : bound;
+    options.checkAtStart?.(operand, (context, text) => {
+      if ((text as string).trim() === '') reportTruncated(context, 'INTEGER', text as string);
     });
   }
 }

@@ -38,7 +38,7 @@ import {
   yearAsDate,
 } from '../cast/operand-cast.ts';
 import { unifyTimestampOperands } from '../cast/timestamp-comparison.ts';
-import { checkDecimalOperands, checkTemporalOperands } from '../cast/unsuitable-operand.ts';
+import { checkDecimalOperands, checkTemporalOperands, checkTimeBounds } from '../cast/unsuitable-operand.ts';
 import { castToVector, isVector } from '../cast/vector-cast.ts';
 import { aggregateCollations } from '../collation-aggregation.ts';
 import { COMPARISONS, comparatorOf } from '../compare.ts';
@@ -389,6 +389,7 @@ const between: FunctionDefinition = {
   traits: IMMUTABLE,
   resolve: (args, options) => {
     checkTemporalOperands(args, options);
+    checkTimeBounds(args, options);
     const [value, low, high] = castListOperands(args, 'between', options) as [Expression, Expression, Expression];
     return makeCallExpression('and', [makeCallExpression('>=', [value, low]), makeCallExpression('<=', [value, high])]);
   },

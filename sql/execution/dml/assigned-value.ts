@@ -4,13 +4,16 @@
 
 import type { ValueOrPromise } from '../../../base/index.ts';
 import {
+  binaryCollation,
   type ColumnAssigner,
   type ColumnInfo,
   type CompiledExpression,
+  castTo,
   columnAssigner,
   compileExpression,
   type Datum,
   Decimal,
+  defaultCollation,
   type Expression,
   type FieldType,
   fieldTypes,
@@ -44,13 +47,14 @@ export function assignedColumn(table: TableInfo, offset: number): AssignedColumn
  * `AssignmentOptions`.
  */
 export function assignedValue(
-  item: Expression | undefined,
+  given: Expression | undefined,
   column: AssignedColumn,
   assigners: Map<string, ColumnAssigner>,
   refusesNull: boolean,
 ): AssignedValue {
-  if (item === undefined)
+  if (given === undefined)
     return { value: undefined, assign: (_context, value) => value, isVolatile: hasExpressionDefault(column) };
+  const item = column.type.name === 'year' ? asSourceOfYear(given) : given;
   const isHexLiteral = item.kind === 'constant' && item.isHexLiteral === true;
   const type = (item.kind === 'constant' ? item.meantAs : undefined) ?? item.type;
   const isAnyLiteral = item.kind === 'parameter' && item.isAnyLiteral === true;
@@ -64,6 +68,18 @@ export function assignedValue(
   }
   const subquery = item.kind === 'parameter' && item.isPerRow === true ? item.index : undefined;
   return { value: compileValue(item), assign, subquery, isVolatile: isVolatile(item) };
+}
+
+const CHOOSING_FUNCTIONS: ReadonlySet<string> = new Set(['if', 'case', 'ifnull', 'coalesce', 'greatest', 'least']);
+
+/**
+ * As in MySQL, a YEAR takes the year only of a temporal literal or function. It reads a temporal column as a number, and
+ * a choice between temporal values as a string.
+ */
+function asSourceOfYear(item: Expression): Expression {
+  if (item.type.class !== 'datetime' && item.type.class !== 'time') return item;
+  if (item.kind === 'column' && item.isStored === true) return castTo(item, 'int', binaryCollation);
+  return item.kind === 'call' && CHOOSING_FUNCTIONS.has(item.name) ? castTo(item, 'text', defaultCollation) : item;
 }
 
 /**

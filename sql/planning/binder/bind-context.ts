@@ -151,6 +151,8 @@ export class BindContext {
   #environment: PlanEnvironment;
   readonly resolveOptions: ResolveOptions;
   readonly initialSubqueries: InitialSubquery[] = [];
+  /** By slot, the expression of each initial subquery that has no table or condition. */
+  readonly reducedSubqueries = new Map<number, Expression>();
   /** By slot, for the literals and placeholders that were bound. */
   readonly literalUses: (LiteralUse | undefined)[] = [];
   /** By slot, the string literals that have become parameters. */
@@ -216,10 +218,15 @@ export class BindContext {
       strings: this.strings,
       isInStatement: () => !isInDefinition(),
       checkAtStart: (operand, check) => {
-        if (!isInDefinition()) addOperandCheck(environment, operand, check);
+        if (!isInDefinition()) addOperandCheck(environment, this.#reduced(operand), check);
       },
       evaluateNumber,
     };
+  }
+
+  /** MySQL replaces a subquery such as `(SELECT 99)` with its expression, which is then checked like any other. */
+  #reduced(operand: Expression): Expression {
+    return (operand.kind === 'parameter' ? this.reducedSubqueries.get(operand.index) : undefined) ?? operand;
   }
 
   /** Returns a separate context for an expression of a table that the statement evaluates. */

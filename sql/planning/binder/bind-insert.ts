@@ -113,7 +113,9 @@ export function* bindInsert(node: ast.Insert, environment: PlanEnvironment): Ste
     if (generated !== undefined) throw sqlErrors.nonDefaultValueForGeneratedColumn(generated.name, table.name);
     const types = bound.output.slice(offsets.length).map(({ column }) => column.type);
     read = appendedColumnsScope(added, types, 2 * table.columns.length);
-    sourceItems = bound.output.slice(0, offsets.length).map(({ column }, index) => columnAt(column, index));
+    sourceItems = bound.output
+      .slice(0, offsets.length)
+      .map(({ column, origin }, index) => ({ ...columnAt(column, index), isStored: origin !== undefined }));
     logical = bound.plan;
   }
   const write = {

@@ -66,6 +66,8 @@ export function bindScalarSubquery(binder: ExpressionBinder, node: ast.QueryExpr
   const query = bindNestedQuery(binder, node);
   if (query.output.length !== 1) throw sqlErrors.operandColumns(1);
   const value = scalarColumns(binder, query)[0] as Expression;
+  if (value.kind === 'parameter' && alwaysReturnsRow(node) && query.plan.kind === 'projection')
+    binder.context.reducedSubqueries.set(value.index, query.plan.expressions[0] as Expression);
   const isNullable = !alwaysReturnsRow(node) || query.output[0]?.column.type.nullable !== false;
   return isNullable ? value : { ...value, type: { ...value.type, nullable: false } };
 }
