@@ -25,6 +25,11 @@ export interface Answer {
   readonly repeatedWarnings?: number;
 }
 
+export interface Answers {
+  readonly ours: Answer;
+  readonly theirs: Answer;
+}
+
 export type Aspect = 'error' | 'columns' | 'rows' | 'outcome' | 'warnings';
 
 export interface Difference {

@@ -1,7 +1,7 @@
 /** Generates random DML statements whose outcome does not depend on the query plan. */
 
 import type { Choices } from './choices.ts';
-import type { Expressions, Scope } from './expressions.ts';
+import type { ExpressionSource, Scope } from './expressions.ts';
 import { clause, list, type Piece, piece } from './piece.ts';
 import { scopeColumns, type Table, valueFor } from './tables.ts';
 
@@ -12,14 +12,14 @@ export interface Change {
 
 export class Changes {
   readonly #choices: Choices;
-  readonly #expressions: Expressions;
+  readonly #expressions: Pick<ExpressionSource, 'of'>;
   readonly #tables: readonly Table[];
   readonly #condition: (scope: Scope) => Piece;
 
   /** `condition` generates the WHERE clauses. */
   constructor(
     choices: Choices,
-    expressions: Expressions,
+    expressions: Pick<ExpressionSource, 'of'>,
     tables: readonly Table[],
     condition = (scope: Scope): Piece => expressions.of('condition', scope, 2),
   ) {

@@ -95,6 +95,12 @@ export function drawInstant(choices: Choices, zone: string): number {
   return Date.parse(choices.once(4) ? forward : back) / 1000 + 60 * choices.of(MINUTES_FROM_TRANSITION);
 }
 
+/** Returns whether the literal is a time within a day of one at which a zone's clocks were set back. */
+export function isNearRepeatedHour(literal: string): boolean {
+  const day = Date.parse(/^'(\d{4}-\d\d-\d\d) /.exec(literal)?.[1] ?? '');
+  return Object.values(TRANSITIONS).some(([back]) => Math.abs(Date.parse(back) - day) < 2 * 86_400_000);
+}
+
 /** Returns a literal with an offset, which denotes the same instant in every zone. */
 export function instantLiteral(seconds: number): string {
   return `'${new Date(seconds * 1000).toISOString().slice(0, 19).replace('T', ' ')}+00:00'`;

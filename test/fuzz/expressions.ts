@@ -72,7 +72,15 @@ const ODD_CONSTANTS: Readonly<Record<ValueKind, readonly string[]>> = {
 /** Strings with characters that sort before the padding space, or that ascii, latin1 or utf8mb3 lack. */
 const SPECIAL_STRINGS: readonly string[] = ["'a\t'", "'a\n'", "'abc\r'", "'?'", "'Zoë'", "'表'", "'a😀'"];
 
-export class Expressions {
+/** What the generators of statements need. `isCompared` asks for an aggregate that is compared with a number. */
+export interface ExpressionSource {
+  anyKind(): ValueKind;
+  of(kind: ValueKind, scope: Scope, depth: number): Piece;
+  aggregate(scope: Scope, depth: number, isCompared?: boolean): Piece;
+  window(scope: Scope, depth: number): Piece;
+}
+
+export class Expressions implements ExpressionSource {
   readonly #choices: Choices;
 
   /** One in this many constants or operands is an unusual one. */

@@ -1,7 +1,7 @@
 /**
  * Runs random statements on Shoal and on MySQL 8.0, which is started unless its address is given.
  *
- *   npm run fuzz -- diff [--minutes 10 | --statements N] [--seed N] [--round N] [--first] [--oddness 400] [--excused] [--mysql URL]
+ *   npm run fuzz -- diff [--minutes 10 | --statements N] [--seed N] [--round N] [--first] [--oddness 12] [--excused] [--mysql URL]
  *                        [--columns]      reads columnar replicas
  *                        [--only general,parameters,computed,indexes,text]      runs only these kinds of rounds
  *   npm run fuzz -- equivalence [--minutes 10 | --statements N] [--seed N] [--round N] [--first] [--shoal URL]      needs no MySQL
@@ -9,7 +9,6 @@
  *   npm run fuzz -- plans [--minutes N | --statements 1500] [--seed N] [--mysql URL] [--shoal URL [--loaded]]      compares rows examined
  *                         [--engines]      compares the work of the chosen engine with the other's, without MySQL
  *   npm run fuzz -- planted [--mysql URL]      checks that the fuzzer finds the faults in `planted.ts`
- *   npm run fuzz -- record [--mysql URL]      stores MySQL's answers for `excuses/examples.ts`
  */
 
 import { spawnSync } from 'node:child_process';
@@ -23,15 +22,15 @@ import { isOnTikv, TIKV_STORES } from '../support/tikv.ts';
 import { openServer, type Servers } from './answers.ts';
 import { APPLICATION_SUBJECTS, runApplicationRounds } from './application/rounds.ts';
 import { NAMED_ZONES, systemZoneOf } from './conditions.ts';
-import { Differ, type Finding } from './diff.ts';
 import { Equivalence } from './equivalence/equivalence.ts';
 import { openVariants } from './equivalence/variants.ts';
-import { recordExamples } from './excuses/record-examples.ts';
+import { Differ } from './general/diff.ts';
 import { openOverColumns } from './over-columns.ts';
 import { CacheComparison } from './plan-cache/comparison.ts';
 import { comparePlans } from './plans/compare.ts';
 import { compareEngines } from './plans/engines.ts';
 import { PLANTED } from './planted.ts';
+import type { Finding } from './progress.ts';
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -41,7 +40,7 @@ const { values, positionals } = parseArgs({
     round: { type: 'string' },
     engines: { type: 'boolean', default: false },
     first: { type: 'boolean', default: false },
-    oddness: { type: 'string', default: '400' },
+    oddness: { type: 'string', default: '12' },
     shoal: { type: 'string' },
     mysql: { type: 'string' },
     loaded: { type: 'boolean', default: false },
@@ -166,11 +165,9 @@ async function compare(servers: Servers, { shoal, mysql }: Urls): Promise<number
   const kinds = [...progress.excused].sort(([, a], [, b]) => b - a);
   for (const [kind, times] of kinds) console.log(`excused ${times}: ${kind}`);
   const excused = kinds.reduce((sum, [, times]) => sum + times, 0);
-  const { statements, refused, internalErrors, failed } = progress;
+  const { statements, refused, failed } = progress;
   const share = ((100 * excused) / Math.max(1, statements)).toFixed(1);
-  console.log(
-    `${statements} statements: ${refused} refused by MySQL, ${excused} excused (${share}%), ${internalErrors} with an internal error`,
-  );
+  console.log(`${statements} statements: ${refused} refused by MySQL, ${excused} excused (${share}%)`);
   console.log(`${statements - excused - failed} passed, ${failed} failed`);
   return failed;
 }
@@ -214,6 +211,5 @@ const mysql = values.mysql ?? (await startMySql(OPTIONS, { systemTimeZone, timeZ
 if (positionals[0] === 'plans') {
   process.exit((await withServers(mysql, (servers) => comparePlans(servers, planRun))) ? 0 : 1);
 }
-if (positionals[0] === 'record') process.exit((await withServers(mysql, recordExamples)) ? 0 : 1);
 const failures = positionals[0] === 'planted' ? missedPlants(mysql) : await withServers(mysql, compare);
 process.exit(failures === 0 ? 0 : FOUND_DIFFERENCES);

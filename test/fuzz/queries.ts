@@ -1,7 +1,7 @@
 /** Generates random queries whose result does not depend on the query plan. */
 
 import type { Choices } from './choices.ts';
-import { type Expressions, type Scope, type ScopeColumn, several, type ValueKind } from './expressions.ts';
+import { type ExpressionSource, type Scope, type ScopeColumn, several, type ValueKind } from './expressions.ts';
 import { clause, list, type Piece, piece } from './piece.ts';
 import { scopeColumns, type Table } from './tables.ts';
 
@@ -21,11 +21,11 @@ const DEPTH = 3;
 
 export class Queries {
   readonly #choices: Choices;
-  readonly #expressions: Expressions;
+  readonly #expressions: ExpressionSource;
   readonly #tables: readonly Table[];
   #aliases = 0;
 
-  constructor(choices: Choices, expressions: Expressions, tables: readonly Table[]) {
+  constructor(choices: Choices, expressions: ExpressionSource, tables: readonly Table[]) {
     this.#choices = choices;
     this.#expressions = expressions;
     this.#tables = tables;
@@ -83,7 +83,7 @@ export class Queries {
     const source = this.#source();
     const scope = this.#scope(source);
     const aggregates = several(choices, 3, () => this.#expressions.aggregate(scope, choices.below(DEPTH)));
-    const having = choices.once(4) ? clause(' HAVING ', this.#expressions.aggregate(scope, 1), ' > 1') : '';
+    const having = choices.once(4) ? clause(' HAVING ', this.#expressions.aggregate(scope, 1, true), ' > 1') : '';
     if (choices.once(3)) {
       return {
         sql: piece('other', 'SELECT ', aggregates, clause(' FROM ', source.sql, this.#where(scope), having)),

@@ -101,8 +101,8 @@ export interface Vocabulary {
 
 export const FULL_VOCABULARY: Vocabulary = { scalars: TEMPLATES, aggregates: AGGREGATES, windows: WINDOWS };
 
-/** For the comparison with MySQL. It adds narrowing conversions, and bare values of every type as conditions. */
-export const DIFF_VOCABULARY: Vocabulary = {
+/** It adds narrowing conversions, and bare values of every type as conditions. */
+export const EXTENDED_VOCABULARY: Vocabulary = {
   ...FULL_VOCABULARY,
   scalars: {
     ...TEMPLATES,

@@ -20,8 +20,6 @@ export interface Binding {
   readonly text: string;
   /** An expression with the value and its wire type. A string or byte string has none, as its context decides its type. */
   readonly literal?: string;
-  /** For a floating-point number, the shortest decimal that denotes it. */
-  readonly exactLiteral?: string;
 }
 
 type Driver = (value: Value, choices: Choices) => Binding;
@@ -53,7 +51,7 @@ function decimal(given: string): Binding {
 
 function double(value: number, type = Wire.DOUBLE): Binding {
   const text = String(value);
-  return { ...bound(text, type(value)), literal: `(${value.toExponential()})`, exactLiteral: decimalLiteral(text) };
+  return { ...bound(text, type(value)), literal: `(${value.toExponential()})` };
 }
 
 function dateTime(text: string, type = Wire.DATETIME): Binding {

@@ -47,17 +47,6 @@ const EXAMPLES: Readonly<Record<string, Example>> = {
       'SELECT n + IF(id > 2, 10.,  9)': answer('17'),
     },
   },
-  'double-in-stored-branch': {
-    sql: 'UPDATE t SET n = IF(id, n, ?)',
-    bindings: [binding('5', { literal: '5e0', exactLiteral: '5' })],
-    operand: 'decimal',
-    ours: answer('12345678901234567891'),
-    theirs: answer('rounded'),
-    explicit: {
-      'UPDATE t SET n = IF(id, n, 5e0)': answer('rounded'),
-      'UPDATE t SET n = IF(id, n, 5)': answer('12345678901234567891'),
-    },
-  },
   'unsuitable-parameter': {
     sql: 'SELECT at < ?',
     bindings: [binding('10')],
@@ -65,41 +54,6 @@ const EXAMPLES: Readonly<Record<string, Example>> = {
     ours: answer('1'),
     theirs: answer('0'),
     explicit: { "SELECT at < '10'": answer('1') },
-  },
-  'fraction-beside-bit': {
-    sql: 'SELECT flags < ?',
-    bindings: [binding('9.5')],
-    operand: undefined,
-    ours: answer('1'),
-    theirs: answer('0'),
-    explicit: { "SELECT flags < '9.5'": answer('0'), 'SELECT flags + 0 < 9.5': answer('1') },
-  },
-  'double-in-between': {
-    sql: 'SELECT id BETWEEN ? AND ?',
-    bindings: [binding('10', { literal: '1e1', exactLiteral: '10' }), binding('18446744073709551614')],
-    operand: 'integer',
-    ours: answer('0'),
-    theirs: answer('1'),
-    explicit: { 'SELECT id BETWEEN 1e1 AND ?': answer('1'), 'SELECT (id >= 1e1 AND id <= ?)': answer('0') },
-  },
-  'time-in-list': {
-    sql: 'SELECT at IN (?, ?)',
-    bindings: [binding('10:00:00'), binding('09:00:00')],
-    operand: 'time',
-    ours: answer('1'),
-    theirs: answer('0'),
-    explicit: { 'SELECT (at = ? OR at = ?)': answer('1') },
-  },
-  'parameter-beside-null': {
-    sql: 'SELECT 1 WHERE at < ?',
-    bindings: [binding('abc')],
-    operand: undefined,
-    ours: { ...answer('1'), warnings: ["Warning 1292 Incorrect datetime value: 'abc'"] },
-    theirs: answer('1'),
-    explicit: {
-      "SELECT 1 WHERE at < 'abc'": answer('0'),
-      'SELECT 1 WHERE ? > at': { ...answer('1'), warnings: ["Warning 1292 Incorrect datetime value: 'abc'"] },
-    },
   },
 };
 

@@ -31,42 +31,9 @@ const EXPLICIT_FORMS: Readonly<Record<string, (execution: Execution) => Explicit
     /IF\(id > 2, \?, \?\)|\? [*+] \?|LEAST\(\?, \w+, \?\)/.test(sql) && operand !== undefined
       ? { sql, literalOf: ({ literal, text }) => literal ?? (/^ *[+-]?[\d.]+$/.test(text ?? '') ? text : undefined) }
       : undefined,
-  'double-in-stored-branch': ({ sql }) =>
-    sql.startsWith('SELECT') ? undefined : { sql, literalOf: ({ literal, exactLiteral }) => exactLiteral ?? literal },
   'unsuitable-parameter': ({ sql, operand }) =>
     operand === undefined ? { sql, literalOf: ({ literal, text }) => literal ?? `'${text}'` } : undefined,
-  'fraction-beside-bit': ({ sql, operand, bindings }) =>
-    operand === undefined && /^\d+\.\d+$/.test(bindings[0]?.text ?? '')
-      ? { sql: sql.replace(/ [<=] \?(?= ORDER|$)/, ' + 0$&'), literalOf: ({ text }) => text }
-      : undefined,
-  'double-in-between': ({ sql, operand, bindings }) =>
-    operand === 'integer' &&
-    sql.includes(' BETWEEN ') &&
-    bindings.some(({ exactLiteral }) => exactLiteral !== undefined)
-      ? { sql: withoutBetween(sql), literalOf: ({ literal }) => literal }
-      : undefined,
-  'time-in-list': ({ sql, operand }) =>
-    operand === 'time' ? { sql: withoutList(sql), literalOf: () => undefined } : undefined,
-  'parameter-beside-null': ({ sql, operand }) =>
-    operand === undefined ? { sql: withParameterFirst(sql), literalOf: () => undefined } : undefined,
 };
-
-/** Writes BETWEEN as two comparisons, if its first operand is a column. */
-function withoutBetween(sql: string): string {
-  return sql.replace(/(\w+) BETWEEN \? AND \?/, '($1 >= ? AND $1 <= ?)');
-}
-
-/** MySQL does not convert the right operand of a comparison if the left one is NULL. */
-function withParameterFirst(sql: string): string {
-  return sql.replace(/(?<=WHERE )(\w+) ([<=]) \?/, (_, column, sign) => `? ${sign === '<' ? '>' : '='} ${column}`);
-}
-
-/** Writes IN as a disjunction. */
-function withoutList(sql: string): string {
-  return sql.replace(/(\S+) (NOT )?IN \(([?, ]+)\)/, (_, operand: string, not = '', list: string) => {
-    return `${not}(${list.replaceAll('?', `${operand} = ?`).replaceAll(',', ' OR')})`;
-  });
-}
 
 export const PARAMETER_EXCUSES: readonly string[] = Object.keys(EXPLICIT_FORMS);
 

@@ -180,7 +180,9 @@ function drawStatement(choices: Choices, columns: readonly ColumnType[]): Statem
   // MySQL does not convert a string in a choice beside a BIT, and returns its bytes.
   const forms = operand.type.startsWith('BIT') ? [['# + ?', '# * ?']] : allForms;
   const value = (): string => choices.of(choices.of(forms));
-  const comparison = (): string => (isJson ? '# = CAST(? AS JSON)' : choices.of(CONDITIONS));
+  // MySQL finds no time in a list of parameters.
+  const conditions = CONDITIONS.filter((text) => operand.kind !== 'time' || !text.includes(' IN '));
+  const comparison = (): string => (isJson ? '# = CAST(? AS JSON)' : choices.of(conditions));
   const condition = (): string =>
     !isJson && choices.once(3) ? `${value()} ${choices.of(['=', '>', '<='])} ?` : comparison();
   const queries = [

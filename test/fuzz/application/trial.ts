@@ -3,12 +3,10 @@
  * cannot be rolled back here, so a round either reloads its table or ends at the first difference.
  */
 
-import { type Answer, differences, type PreparingServer, type Server, withUtf8mb3Metadata } from '../answers.ts';
+import { type Answer, type Answers, type PreparingServer, type Server, withUtf8mb3Metadata } from '../answers.ts';
 import type { Choices } from '../choices.ts';
-import type { Finding, Progress } from '../diff.ts';
-import type { Answers } from '../evidence.ts';
-import { falsifications } from '../falsifications.ts';
-import { Inquiry } from '../verdict.ts';
+import { countStatement, type Finding, type Progress } from '../progress.ts';
+import { type Explain, judge } from '../verdict.ts';
 
 export interface ApplicationServers {
   readonly ours: PreparingServer;
@@ -16,9 +14,6 @@ export interface ApplicationServers {
   /** A second session on Shoal, whose transactions make the first one wait and retry. */
   readonly contender: Server;
 }
-
-/** Returns the kind of known difference that predicts Shoal's answer, if there is one. */
-export type Explain = (ours: Answer) => Promise<string | undefined>;
 
 export interface TrialOptions {
   readonly servers: ApplicationServers;
@@ -57,9 +52,9 @@ export class Trial {
   }
 
   /** Compares the result of an ordered query. `forMySql` replaces it on MySQL. */
-  async query(sql: string, forMySql = sql, explain?: Explain): Promise<void> {
+  async query(sql: string, forMySql = sql): Promise<void> {
     const [ours, theirs] = await Promise.all([this.servers.ours.ask(sql), this.servers.theirs.ask(forMySql)]);
-    await this.count(sql, { ours, theirs }, explain);
+    await this.count(sql, { ours, theirs });
   }
 
   /**
@@ -74,37 +69,18 @@ export class Trial {
     };
     const { ours: shoal, theirs: mysql } = this.servers;
     const [ours, theirs] = await Promise.all([withRows(shoal, send(sql)), withRows(mysql, mysql.ask(sql))]);
-    const effects = differences(rowsOf(ours), rowsOf(theirs), true);
-    const hasFailed = (answer: Answer): boolean => answer.error !== undefined;
-    // An error hides all other differences, but a failed change must leave the table as it was.
-    const isStateWrong = effects.length > 0 && hasFailed(ours) && hasFailed(theirs);
-    await this.count(sql, isStateWrong ? { ours: rowsOf(ours), theirs: rowsOf(theirs) } : { ours, theirs });
-    if (!hasFailed(ours)) this.history.push(sql);
-    return effects.length === 0 && hasFailed(ours) === hasFailed(theirs);
+    const hasPassed = await this.count(sql, { ours, theirs });
+    if (ours.error === undefined) this.history.push(sql);
+    return hasPassed;
   }
 
-  /** Counts a statement. An excuse that also accepts a falsified answer does not count. */
-  async count(sql: string, { ours, theirs }: Answers, explain?: Explain): Promise<void> {
+  /** Counts a statement, and returns false if it has failed. */
+  async count(sql: string, answers: Answers, explain?: Explain): Promise<boolean> {
     const { progress, report, round } = this.#options;
-    progress.statements++;
-    if (theirs.error !== undefined) progress.refused++;
-    const [difference] = differences(ours, theirs, true);
-    if (difference === undefined) return;
-    const excuseOf = async (answer: Answer): Promise<string | undefined> => {
-      const inquiry = new Inquiry(sql, this.history.join('\n'), { ours: answer, theirs }, true);
-      return inquiry.isExcused ? inquiry.verdicts[0]?.excuse : await explain?.(answer);
-    };
-    let excuse = await excuseOf(ours);
-    for (const { answer } of excuse === undefined ? [] : falsifications(ours, theirs, true))
-      if ((await excuseOf(answer)) !== undefined) excuse = undefined;
-    if (excuse === undefined) progress.failed++;
-    else progress.excused.set(excuse, (progress.excused.get(excuse) ?? 0) + 1);
-    report({ sql, difference, conditions: this.history.join(';\n  '), definitions: [], round, excuse });
+    const verdict = await judge({ ...answers, sql, isOrdered: true, explain });
+    countStatement(progress, answers.theirs, verdict);
+    if (verdict === undefined) return true;
+    report({ sql, ...verdict, conditions: this.history.join(';\n  '), definitions: [], round });
+    return verdict.excuse !== undefined;
   }
-}
-
-const NO_ANSWER: Answer = { columns: [], types: [], rows: [], warnings: [] };
-
-function rowsOf({ rows, types }: Answer): Answer {
-  return { ...NO_ANSWER, rows, types };
 }

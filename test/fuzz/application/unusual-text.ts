@@ -3,9 +3,9 @@
  * U+FFFF, under every family of collations. MySQL's queries scan the table, and Shoal's also use its index.
  */
 
-import { decoded, differences } from '../answers.ts';
+import { decoded } from '../answers.ts';
 import type { Choices } from '../choices.ts';
-import type { Explain, Trial } from './trial.ts';
+import type { Trial } from './trial.ts';
 
 /**
  * A family is drawn first, so that the many language collations do not crowd out the others. The patterns
@@ -26,8 +26,9 @@ const FAMILIES = [
 const STEMS = ['a', 'A', 'ab', 'a b', 'b', ''];
 /** Spaces, ignorable characters, a control character and characters beyond U+FFFF. */
 const UNUSUAL = [' ', ' ', '\u00a0', '\u00a0', '\u2003', '\u3000', '\u200b', '\u0001', '\t', '👍', '🎉', '𠮷'];
-const KEYS = ['UNIQUE KEY k (s)', 'UNIQUE KEY k (s)', 'KEY k (s)', 'KEY k (s(2))', 'KEY k (s DESC, id)'];
-export const PREFIX_EXCUSE = 'prefix-index-cut';
+const IGNORABLE = ['\u200b', '\u0001'];
+const WHOLE_KEYS = ['UNIQUE KEY k (s)', 'UNIQUE KEY k (s)', 'KEY k (s)', 'KEY k (s DESC, id)'];
+const PREFIX_KEY = 'KEY k (s(2))';
 const HINTS = ['IGNORE INDEX (k)', 'FORCE INDEX (k)'];
 const GROUPS = 'SELECT MIN(id) AS first_id, COUNT(*) AS size FROM t # GROUP BY s ORDER BY 1';
 /** MySQL's GROUP BY hashes the strings, and separates some that its comparison takes for equal. */
@@ -40,10 +41,11 @@ const READ = 'SELECT id, HEX(s) FROM t ORDER BY id';
 export async function runUnusualText(trial: Trial): Promise<void> {
   const { choices } = trial;
   const [collation, charset] = await drawCollation(trial);
-  const characters = await encodable(trial, charset);
+  // A prefix index misses strings whose prefix has an ignorable character, or has weights of several levels.
+  const key = choices.of(/_as_c/.test(collation) ? WHOLE_KEYS : [...WHOLE_KEYS, PREFIX_KEY]);
+  const characters = (await encodable(trial, charset)).filter((one) => key !== PREFIX_KEY || !IGNORABLE.includes(one));
   const unusual = (): string => choices.of(characters);
   const text = (): string => choices.of(STEMS) + choices.some(choices.below(3), unusual).join('');
-  const key = choices.of(KEYS);
   await trial.setUp(`CREATE TABLE t (id INT PRIMARY KEY, s VARCHAR(12) COLLATE ${collation}, ${key})`);
   for (let id = 1; id <= INSERTS; id++)
     if (!(await trial.change(`INSERT INTO t VALUES (${id}, '${text()}')`, READ))) return;
@@ -51,11 +53,7 @@ export async function runUnusualText(trial: Trial): Promise<void> {
   for (let i = 0; i < QUERIES && !trial.isOver(); i++) {
     const sql = drawQuery(choices, text, unusual);
     const scan = (sql === GROUPS ? GROUPS_BY_COMPARISON : sql).replaceAll('#', 'IGNORE INDEX (k)');
-    for (const hinted of HINTS.map((hint) => sql.replaceAll('#', hint))) {
-      const isAsInMySqlIndex: Explain = async (ours) =>
-        differences(ours, await trial.servers.theirs.ask(hinted), true).length === 0 ? PREFIX_EXCUSE : undefined;
-      await trial.query(hinted, scan, key.includes('s(2)') ? isAsInMySqlIndex : undefined);
-    }
+    for (const hint of HINTS) await trial.query(sql.replaceAll('#', hint), scan);
   }
   // Through an index, MySQL misses the strings that start with a control character.
   const rest = `FROM t WHERE s LIKE '%${unusual()}%'`;

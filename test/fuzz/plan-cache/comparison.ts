@@ -11,7 +11,7 @@ import { Expressions } from '../expressions.ts';
 import { print } from '../piece.ts';
 import { Queries } from '../queries.ts';
 import { randomTable, type Table } from '../tables.ts';
-import { DIFF_VOCABULARY } from '../templates.ts';
+import { EXTENDED_VOCABULARY } from '../templates.ts';
 import { ormShape, type Shape, variantsOf, withAliases } from './literals.ts';
 
 const SHAPES_PER_ROUND = 60;
@@ -89,7 +89,7 @@ export class CacheComparison {
       await this.#admin.query(`GRANT ALL ON ${name} TO ${USER}`);
     }
     for (const sql of [`USE ${DATABASE}`, setStatement(conditions), 'SET timestamp = 1800000000']) await this.#set(sql);
-    const expressions = new Expressions(choices, ODDNESS, DIFF_VOCABULARY);
+    const expressions = new Expressions(choices, ODDNESS, EXTENDED_VOCABULARY);
     const queries = new Queries(choices, expressions, tables);
     const changes = new Changes(choices, expressions, tables);
     for (let i = 0; i < COMMITTED_CHANGES; i++) await respond(this.#uncached, print(changes.next().sql));

@@ -1,7 +1,7 @@
 /** Tables that are large enough for ANALYZE TABLE to sample them, and queries whose plans depend on the statistics. */
 
-import type { Choices } from './choices.ts';
-import { clause, type Piece, piece } from './piece.ts';
+import type { Choices } from '../choices.ts';
+import { clause, type Piece, piece } from '../piece.ts';
 
 /** ANALYZE TABLE reads all rows of a table with up to 30,000. */
 const MIN_ROWS = 31_000;
