@@ -66,8 +66,8 @@ const IGNORED: readonly IgnoredVariables[] = [
   { names: ['ssl_session_cache_timeout'], instead: 'the lifetime of TLS sessions is fixed', holds: isAtLeastDefault },
   {
     names: ['protocol_compression_algorithms'],
-    instead: 'clients choose whether to compress',
-    holds: (value) => ['zlib', 'zstd', 'uncompressed'].every((name) => String(value).toLowerCase().includes(name)),
+    instead: 'clients choose between zlib and no compression',
+    holds: (value) => /^(zlib,uncompressed|uncompressed,zlib)$/i.test(String(value)),
   },
   {
     names: ['authentication_policy'],

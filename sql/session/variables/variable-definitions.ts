@@ -491,7 +491,7 @@ preload_buffer_size|b|int|32768|1024|1073741824
 print_identified_with_as_hex|b|bool|OFF
 profiling|b|bool|OFF
 profiling_history_size|b|int|15|0|100
-protocol_compression_algorithms|g|str|zlib,zstd,uncompressed
+protocol_compression_algorithms|g|str|zlib,uncompressed
 protocol_version|g|int!|10|0|4294967295
 proxy_user|s|str!|NULL
 pseudo_replica_mode|s|bool|OFF
