@@ -84,7 +84,7 @@ export abstract class AccountParser extends DdlParser {
   /** Parses the rest of CREATE USER. */
   protected createUser(start: number): CreateUser {
     const ifNotExists = this.ifNotExists();
-    const users = this.#parseUserSpecifications();
+    const users = this.userSpecifications();
     const defaultRoles = this.acceptAll('DEFAULT', 'ROLE') ? this.accountNames() : [];
     const options = this.#userOptions();
     return { kind: 'create-user', ifNotExists, users, defaultRoles, options, start, end: this.end };
@@ -98,12 +98,12 @@ export abstract class AccountParser extends DdlParser {
       this.index += 2;
       this.expect(')');
       users = [this.#parseAuthentication({ kind: 'current-user' })];
-    } else users = this.#parseUserSpecifications();
+    } else users = this.userSpecifications();
     const defaultRoles = this.acceptAll('DEFAULT', 'ROLE') ? this.roleSelection() : undefined;
     return { kind: 'alter-user', ifExists, users, defaultRoles, options: this.#userOptions(), start, end: this.end };
   }
 
-  #parseUserSpecifications(): UserSpecification[] {
+  protected userSpecifications(): UserSpecification[] {
     return this.commaList(() => this.#parseAuthentication(this.accountName()));
   }
 
@@ -122,7 +122,7 @@ export abstract class AccountParser extends DdlParser {
     };
     for (;;) {
       // The credentials of an additional factor must not overwrite those of the first.
-      if (this.accept('IDENTIFIED')) this.#parseIdentifiedClause(user.hasMoreFactors ? { ...user } : user);
+      if (this.accept('IDENTIFIED')) this.identifiedClause(user.hasMoreFactors ? { ...user } : user);
       else if (this.accept('REPLACE')) user.replace = this.stringText();
       else if (this.acceptAll('RETAIN', 'CURRENT', 'PASSWORD')) user.retainCurrent = true;
       else if (this.acceptAll('DISCARD', 'OLD', 'PASSWORD')) user.discardOld = true;
@@ -131,7 +131,7 @@ export abstract class AccountParser extends DdlParser {
     }
   }
 
-  #parseIdentifiedClause(user: Mutable<UserSpecification>): void {
+  protected identifiedClause(user: Mutable<UserSpecification>): void {
     if (this.accept('WITH')) {
       user.plugin = this.identifierOrText();
       if (this.accept('AS')) {
@@ -280,11 +280,11 @@ export abstract class AccountParser extends DdlParser {
   protected grant(start: number): UtilityStatement {
     if (this.accept('PROXY')) return this.#parseProxyGrant(start, 'grant-proxy');
     if (!this.#hasOnClause()) return this.#parseGrantRoles(start);
-    const privileges = this.#parsePrivileges();
+    const privileges = this.privileges();
     this.expect('ON');
     const on = this.#parsePrivilegeLevel();
     this.expect('TO');
-    const to = this.#parseUserSpecifications();
+    const to = this.userSpecifications();
     return { kind: 'grant', privileges, on, to, ...this.#parseGrantOptions(), start, end: this.end };
   }
 
@@ -338,7 +338,7 @@ export abstract class AccountParser extends DdlParser {
 
   #parseRevokedItems(): Pick<RevokePrivileges, 'kind' | 'privileges' | 'on'> | Pick<RevokeRoles, 'kind' | 'roles'> {
     if (this.#hasOnClause()) {
-      const privileges = this.#parsePrivileges();
+      const privileges = this.privileges();
       this.expect('ON');
       return { kind: 'revoke', privileges, on: this.#parsePrivilegeLevel() };
     }
@@ -348,17 +348,17 @@ export abstract class AccountParser extends DdlParser {
     return { kind: 'revoke', privileges: [], on: undefined };
   }
 
-  #parsePrivileges(): Privilege[] {
+  protected privileges(): Privilege[] {
     if (this.accept('ALL')) return [{ name: this.accept('PRIVILEGES') ? 'ALL PRIVILEGES' : 'ALL', columns: [] }];
     return this.commaList(() =>
       this.recordClause(this.index, {
-        name: this.#parsePrivilegeName(),
+        name: this.privilegeName(),
         columns: this.optionalIdentifiersInParentheses(),
       }),
     );
   }
 
-  #parsePrivilegeName(): string {
+  protected privilegeName(): string {
     for (const words of STATIC_PRIVILEGES) if (this.acceptAll(...words)) return words.join(' ');
     return this.identifierOrText().toUpperCase();
   }

@@ -52,13 +52,13 @@ export class AlterTableParser extends DefinitionParser {
     const from = this.index;
     this.algorithmAndLock(modifiers);
     if (this.index > from) return;
-    const parsed = this.#parseActions();
+    const parsed = this.alterActions();
     if (parsed.length === 1) this.recordClause(from, parsed[0]);
     for (const action of parsed) actions.push(action);
   }
 
   /** Parses one action, or several for ADD with a parenthesised list. */
-  #parseActions(): AlterTableAction[] {
+  protected alterActions(): AlterTableAction[] {
     if (this.accept('ADD')) return this.#parseAddAction();
     if (this.accept('DROP')) return [this.#parseDropAction()];
     if (this.is('PARTITION') && this.peekIs(1, 'BY'))

@@ -151,12 +151,12 @@ export class DefinitionParser extends DmlParser {
     const implied: ColumnOption[] = isSerial
       ? [{ kind: 'not-null' }, { kind: 'auto-increment' }, { kind: 'unique' }]
       : [];
-    const options = implied.concat(this.zeroOrMore(() => this.recordClause(this.index, this.#parseColumnOption())));
+    const options = implied.concat(this.zeroOrMore(() => this.recordClause(this.index, this.columnOption())));
     const last = options.findLast((option) => option.kind === 'collate');
     return { name, type: last === undefined ? type : { ...type, collation: last.collation }, options };
   }
 
-  #parseColumnOption(): ColumnOption | undefined {
+  protected columnOption(): ColumnOption | undefined {
     if (this.accept('NULL')) return { kind: 'null' };
     if (this.acceptAll('NOT', 'NULL')) return { kind: 'not-null' };
     if (this.accept('DEFAULT')) return this.defaultValue();
@@ -386,13 +386,13 @@ export class DefinitionParser extends DmlParser {
     let onDelete: ReferenceAction | undefined;
     let onUpdate: ReferenceAction | undefined;
     while (this.accept('ON')) {
-      if (this.expectOneOf('DELETE', 'UPDATE') === 'DELETE') onDelete = this.#parseReferenceAction();
-      else onUpdate = this.#parseReferenceAction();
+      if (this.expectOneOf('DELETE', 'UPDATE') === 'DELETE') onDelete = this.referenceAction();
+      else onUpdate = this.referenceAction();
     }
     return { table, columns, match, onDelete, onUpdate };
   }
 
-  #parseReferenceAction(): ReferenceAction {
+  protected referenceAction(): ReferenceAction {
     if (this.accept('RESTRICT')) return 'restrict';
     if (this.accept('CASCADE')) return 'cascade';
     if (this.acceptAll('NO', 'ACTION')) return 'no action';

@@ -13,6 +13,10 @@ export { NONRESERVED_WORDS, RESERVED_WORDS } from './keywords.ts';
 export { SqlListEditor } from './list-editor.ts';
 export { isLeafKind, isLiteral, isLiteralKind } from './literals.ts';
 export { withLowerCaseTableNames } from './lower-case-names.ts';
+export { checksOfCopy, mariaDbCheckKey } from './mariadb/checks.ts';
+export { fromMariaDbCollation, mariaDbCollationName } from './mariadb/collations.ts';
+export { MARIADB_TEXT_TYPES, type MariaDbContext } from './mariadb/name-parser.ts';
+export { translateFromMariaDb } from './mariadb/translate.ts';
 export { type ExtractedLiterals, LITERAL_KIND, type NormalizedStatement, Normalizer } from './normalize.ts';
 export {
   type MeasuredStatement,
@@ -43,11 +47,12 @@ export {
   quoteStringFor,
   unquoteName,
 } from './quoting.ts';
+export { withNewlyReservedNamesQuoted } from './rewriting-parser.ts';
 export { holdsSecret, textForLogs, textForProcessList, textForSamples, withoutForeignQuote } from './secret-text.ts';
 export { type ScriptItem, ScriptSplitter, type SplitOptions, splitScript } from './split-script.ts';
 export { DEFAULT_PARSER_MODE, type ParserMode } from './sql-mode.ts';
 export type * from './statement.ts';
-export { statementSource, withoutVersionedComments, withResolvedComments } from './statement-source.ts';
+export { allTokensOf, statementSource, withoutVersionedComments, withResolvedComments } from './statement-source.ts';
 export { nestingTooDeep } from './syntax-error.ts';
 export { plainColumn, plainQuery, plainSelect, plainSelectItem, queryOf } from './synthetic-query.ts';
 export { TOKEN, type TokenList } from './tokens.ts';

@@ -148,7 +148,7 @@ export abstract class ProgramParser extends BindingParser {
   }
 
   /** Consumes the semicolon after a statement in a compound statement, and tokenizes the text that follows. */
-  #expectSemicolon(): void {
+  protected expectSemicolon(): void {
     if (!this.atEnd || this.tokens.statementEnd >= this.source.length) throw this.unexpected();
     tokenizeNextStatement(this.tokens, this.mode);
     this.index++;
@@ -158,7 +158,7 @@ export abstract class ProgramParser extends BindingParser {
     const statements: BodyStatement[] = [];
     while (!this.isAny(...BLOCK_END_KEYWORDS)) {
       statements.push(this.#parseBodyStatement());
-      this.#expectSemicolon();
+      this.expectSemicolon();
     }
     return statements;
   }
@@ -207,7 +207,7 @@ export abstract class ProgramParser extends BindingParser {
     const declarations: Declaration[] = [];
     while (this.accept('DECLARE')) {
       declarations.push(this.#parseDeclaration());
-      this.#expectSemicolon();
+      this.expectSemicolon();
     }
     const statements = this.#parseStatements();
     this.expect('END');

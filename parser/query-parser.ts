@@ -246,10 +246,10 @@ export class QueryParser extends ExpressionParser {
   }
 
   protected selectItems(): SelectItem[] {
-    return this.commaList(() => this.#parseSelectItem());
+    return this.commaList(() => this.selectItem());
   }
 
-  #parseSelectItem(): SelectItem {
+  protected selectItem(): SelectItem {
     const wildcard = this.#parseWildcard();
     if (wildcard !== undefined) return wildcard;
     const firstToken = this.index;

@@ -9,10 +9,15 @@ import { DEFAULT_VERSION_ID, MAX_VERSION_ID, type ParserMode } from './sql-mode.
 import { sourceText, TOKEN, type TokenList } from './tokens.ts';
 
 /** Tokenizes the whole source, including the statements of a compound body. */
-function allTokens(source: string, mode: ParserMode): TokenList {
+export function allTokens(source: string, mode: ParserMode): TokenList {
   const tokens = tokenize(source, 0, mode);
   while (tokens.nextStatement < source.length) tokenizeNextStatement(tokens, mode);
   return tokens;
+}
+
+/** Returns the tokens of a statement in UTF-8, including those of a compound body. */
+export function allTokensOf(text: string, mode: ParserMode): TokenList {
+  return allTokens(sourceOf(text), mode);
 }
 
 /**

@@ -229,7 +229,7 @@ export class TypeParser extends LiteralParser {
   }
 }
 
-function plainType(name: DataTypeName, length: number | undefined): DataType {
+export function plainType(name: DataTypeName, length: number | undefined): DataType {
   return { name, length, scale: undefined, unsigned: false, zerofill: false, ...NO_CHARSET, elements: [] };
 }
 

@@ -31,6 +31,7 @@ export { ColumnarUnavailableError, deserializeError, serializeError } from './of
 export type { HelperSettings } from './offload/helper-pool.ts';
 export type { FragmentStream } from './offload/parts.ts';
 export { openSql, type SqlLayer, type SqlOptions } from './open-sql.ts';
+export { isCondition } from './planning/binder/expression-text.ts';
 export {
   type HttpClient,
   type HttpExchange,
