@@ -34,6 +34,8 @@ const BINLOG_FEATURES = {
   'logged-generated-keys': 18,
   /** Rows and replicated DDL are logged with the time zone on which they depend, and DDL with the stopword setting. */
   'logged-time-zones': 18,
+  /** Statements quote the names that MySQL 8.4 or 9 reserves. */
+  'quoted-new-keywords': 31,
 } as const;
 
 export const FEATURES = {

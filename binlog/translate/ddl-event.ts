@@ -12,6 +12,7 @@ import {
   parse,
   type Statement,
   type TableName,
+  withNewlyReservedNamesQuoted,
 } from '../../parser/index.ts';
 import {
   type BinlogMetadataRecord,
@@ -116,8 +117,11 @@ export function ddlEvent(context: DdlContext, commitTs: Ts): DdlEvent {
     ...(context.usesClock === true && { timeZone: String(session['time_zone']), microseconds: microsecondsOf(job) }),
   };
   const formed = isExact ? matchMysqlExactly(event, statement, context) : event;
+  const quoted = formatHas(context.eventFormat, 'quoted-new-keywords')
+    ? { ...formed, text: tryOr(formed.text, () => withNewlyReservedNamesQuoted(formed.text, parseSqlMode(sqlMode))) }
+    : formed;
   return {
-    event: formatHas(context.eventFormat, 'logged-time-zones') ? withReplayHints(formed, statement, job) : formed,
+    event: formatHas(context.eventFormat, 'logged-time-zones') ? withReplayHints(quoted, statement, job) : quoted,
     renaming: renamed,
   };
 }

@@ -56,6 +56,16 @@ export function reportUnreplicable(host: CompatibilityHost, refusal: SqlError): 
   warnOfUnreplicable(host, refusal);
 }
 
+/**
+ * Like `reportUnreplicable`, for what only MySQL 8.4 or 9 refuses. It is not reported if Shoal announces 8.0, or if no
+ * replica receives the statement from this session.
+ */
+export function reportUnreplicableOnNewer(host: CompatibilityHost, refusalOfNewer: () => SqlError | undefined): void {
+  if (String(host.variable('version').value).startsWith('8.0.') || host.variable('sql_log_bin').value === 0) return;
+  const refusal = refusalOfNewer();
+  if (refusal !== undefined) reportUnreplicable(host, refusal);
+}
+
 export function warnOfUnreplicable(host: CompatibilityHost, cause: SqlError): void {
   const { errno, message } = sqlErrors.replicasCannotFollow(cause);
   host.warn({ level: 'Warning', errno, message });

@@ -112,7 +112,8 @@ function tableMaintenance({ operation, isLocal }: StatementOf<'table-maintenance
 }
 
 function flush({ targets, tables, lock, isLocal }: StatementOf<'flush'>): StatementTraits {
-  const isLogged = !isLocal && lock === undefined && !targets.some((target) => target.endsWith('logs'));
+  // FLUSH HOSTS would stop a replica of MySQL 8.4, which has removed it.
+  const isLogged = !isLocal && lock === undefined && !targets.some((target) => /logs$|^hosts$/.test(target));
   return {
     ...COMMITTING,
     refusedInFunctions: 'FLUSH',

@@ -65,10 +65,11 @@ test('the event formats that follow from the table are those that released binlo
     'recorded-cascades': 8,
     'logged-generated-keys': 8,
     'logged-time-zones': 8,
+    'quoted-new-keywords': 9,
   } satisfies Record<BinlogFeature, number>;
   for (const [feature, format] of Object.entries(firstFormats) as [BinlogFeature, number][])
     assert.deepEqual([formatHas(format - 1, feature), formatHas(format, feature)], [false, true], feature);
-  assert.deepEqual([0, BASELINE, BASELINE + 1, NEWEST].map(eventFormatAt), [1, 7, 8, 8]);
+  assert.deepEqual([0, BASELINE, BASELINE + 1, NEWEST].map(eventFormatAt), [1, 7, 8, 9]);
 });
 
 test('a store from before 0.8.0 cannot register, and a process starts beside its record only if it has stopped', async () => {

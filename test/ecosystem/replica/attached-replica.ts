@@ -1,8 +1,8 @@
-/** A real MySQL 8.0 that replicates from a server under test, and the comparison of the two. */
+/** A real MySQL, by default 8.0, that replicates from a server under test, and the comparison of the two. */
 
 import { setTimeout as delay } from 'node:timers/promises';
 import mysql, { type Connection, type RowDataPacket } from 'mysql2/promise';
-import { type MySqlServer, type MySqlSettings, startMySql } from '../../support/mysql-server.ts';
+import { type MySqlServer, type MySqlSettings, type MySqlVersion, startMySql } from '../../support/mysql-server.ts';
 import { withVectorsAsBlobs } from '../../support/vectors.ts';
 import { skipWhatWas } from '../cdc/mysql-replica.ts';
 
@@ -14,9 +14,9 @@ const OPTIONS = [
   '--sync-binlog=0',
   '--performance-schema=OFF',
   '--innodb-buffer-pool-size=64M',
-  // Without workers, SHOW REPLICA STATUS has the text of the error.
-  '--replica-parallel-workers=0',
 ];
+/** Without workers, SHOW REPLICA STATUS has the text of the error. MySQL 9 always has them. */
+const WITHOUT_WORKERS = '--replica-parallel-workers=0';
 const WAIT_SECONDS = 0.2;
 const MAX_WAITS = 1500;
 const SHOWN_CHARACTERS = 200;
@@ -61,10 +61,18 @@ export function catalogQueries(database: string): readonly string[] {
 export class AttachedReplica {
   readonly #server: MySqlServer;
   readonly #endpoint: Endpoint;
+  readonly #version: MySqlVersion | undefined;
   #source: Connection;
   readonly #replica: Connection;
 
-  private constructor(server: MySqlServer, endpoint: Endpoint, source: Connection, replica: Connection) {
+  private constructor(
+    server: MySqlServer,
+    endpoint: Endpoint,
+    source: Connection,
+    replica: Connection,
+    version?: MySqlVersion,
+  ) {
+    this.#version = version;
     this.#server = server;
     this.#endpoint = endpoint;
     this.#source = source;
@@ -73,12 +81,12 @@ export class AttachedReplica {
 
   /** Follows everything that the source commits from now on. */
   static async start(endpoint: Endpoint, settings: MySqlSettings = {}): Promise<AttachedReplica> {
-    const server = await startMySql(OPTIONS, settings);
+    const server = await startMySql(settings.version === '9' ? OPTIONS : [...OPTIONS, WITHOUT_WORKERS], settings);
     const [source, own] = [await connect(endpoint), await connect(server.port)];
     for (const connection of [source, own]) await connection.query("SET time_zone = '+00:00'");
     // The next query reports a lost connection.
     source.on('error', () => undefined);
-    const replica = new AttachedReplica(server, endpoint, source, own);
+    const replica = new AttachedReplica(server, endpoint, source, own, settings.version);
     await replica.restart();
     return replica;
   }
@@ -92,7 +100,7 @@ export class AttachedReplica {
   async restart(): Promise<void> {
     await this.#replica.query('STOP REPLICA');
     await this.#replica.query('RESET REPLICA ALL');
-    await skipWhatWas(this.#replica, await this.#sourceGtids());
+    await skipWhatWas(this.#replica, await this.#sourceGtids(), this.#version);
     const { host, port, user, password } = loginAt(this.#endpoint);
     await this.#replica.query(
       `CHANGE REPLICATION SOURCE TO SOURCE_HOST = ?, SOURCE_PORT = ?, SOURCE_USER = ?, SOURCE_PASSWORD = ?,

@@ -1,7 +1,7 @@
 /**
  * `npm run test:ecosystem -- replica [--seed N] [--tables 15] [--minutes N] [--only WORD] [--cluster]`: a real MySQL 8.0 replica follows
  * Shoal through statement files and random DDL and DML, and must end up with the same definitions and rows. With `--cluster`, the
- * source is a playground.
+ * source is a playground. MySQL 8.4 and 9 follow a server of their own.
  */
 
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -13,6 +13,7 @@ import { RANDOM_RUN_OPTIONS, RandomRun, repeatLine } from '../../support/random-
 import { type ServerProcess, startServer } from '../../support/server-process.ts';
 import { isOnTikv } from '../../support/tikv.ts';
 import { AttachedReplica } from './attached-replica.ts';
+import { checkNewerReplica } from './newer-replicas.ts';
 import { runRandomChanges } from './random-changes.ts';
 import { readScenarios, runScenario } from './scenarios.ts';
 import { checkSystemNames } from './system-names.ts';
@@ -39,6 +40,10 @@ function* checksOf(args: readonly string[]): Generator<Check> {
     yield { name: scenario.name, options: { only: scenario.name }, run: (...on) => runScenario(scenario, ...on) };
   if ('system-names'.includes(values.only))
     yield { name: 'system-names', options: { only: 'system-names' }, run: checkSystemNames };
+  for (const version of ['8.4', '9'] as const) {
+    const name = `newer-${version}`;
+    if (name.includes(values.only)) yield { name, options: { only: name }, run: () => checkNewerReplica(version) };
+  }
   if (!'random'.includes(values.only)) return;
   console.log(`seeds from ${random.seed}`);
   for (const seed of random.seeds()) {

@@ -3,11 +3,12 @@
 import { SqlError, sqlErrors } from '../../../../engine/index.ts';
 import type * as ast from '../../../../parser/index.ts';
 import { DdlTextEditor, isLiteralKind, treeNodes } from '../../../../parser/index.ts';
-import { reportUnreplicable } from '../../../statement/compatibility.ts';
+import { reportUnreplicable, reportUnreplicableOnNewer } from '../../../statement/compatibility.ts';
 import type { EventInfo } from '../../../statement/program-info.ts';
 import type { DdlContext } from '../ddl-context.ts';
 import { localTimeText } from '../program-text.ts';
 import { vectorFunctionError } from './logged-vectors.ts';
+import { newerMysqlBodyError } from './newer-mysql.ts';
 import { shoalOnlyNameError } from './shoal-only-names.ts';
 import { shoalOnlySyntaxError } from './shoal-only-syntax.ts';
 
@@ -68,6 +69,7 @@ export function checkBodyForReplicas({ job, statement }: DdlContext): void {
   if (job === undefined) return;
   const refusal = mysqlBodyError(job.query, statement);
   if (refusal !== undefined) reportUnreplicable(statement, refusal);
+  else reportUnreplicableOnNewer(statement, () => newerMysqlBodyError(job.query, statement.evaluation.sqlMode));
 }
 
 function mysqlBodyError(text: string, statement: DdlContext['statement']): SqlError | undefined {

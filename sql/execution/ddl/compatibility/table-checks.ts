@@ -8,6 +8,7 @@ import type * as ddl from '../../../../parser/index.ts';
 import {
   isStrictlyCompatible,
   reportUnreplicable,
+  reportUnreplicableOnNewer,
   warnOfIgnored,
   warnOfUnreplicable,
 } from '../../../statement/compatibility.ts';
@@ -15,6 +16,7 @@ import type { DdlContext, TableChange } from '../ddl-context.ts';
 import { engineOf } from '../table-options.ts';
 import { withLoggedPrimaryKey } from './logged-primary-key.ts';
 import { isVirtual, mysqlCreateTableError } from './mysql-limits.ts';
+import { newerMysqlTableError } from './newer-mysql.ts';
 
 /**
  * Returns the table to store. `before` is the table that it replaces. Temporary tables, which have no job, never reach a
@@ -35,6 +37,12 @@ export function validateForMysqlReplicas(
     (before && mysqlAlterError(context, { database, before, after: table })) ??
     foreignKeyParentError(context, database, table, before);
   if (refusal !== undefined) reportUnreplicable(context.statement, refusal);
+  else {
+    reportUnreplicableOnNewer(context.statement, () => {
+      const error = newerMysqlTableError(table);
+      return before !== undefined && newerMysqlTableError(before)?.errno === error?.errno ? undefined : error;
+    });
+  }
   return withLoggedPrimaryKey(context, withSupportedForeignKeys(context, table, before), before);
 }
 

@@ -1,18 +1,29 @@
 /** Refuses the clauses of account statements that Shoal parses but would not enforce. */
 
-import { sqlErrors } from '../../../../engine/index.ts';
+import { type SqlError, sqlErrors } from '../../../../engine/index.ts';
 import type { GrantPrivileges, RevokePrivileges, UserSpecification } from '../../../../parser/index.ts';
 import { withOptions } from '../../../schema/privilege/account-options.ts';
 import { type Account, LIMIT_NAMES } from '../../../schema/privilege/account-store.ts';
 import { databasePrivileges, globalPrivileges } from '../../../schema/privilege/granted.ts';
 import { allPrivilegesAt, type GrantLevel } from '../../../schema/privilege/grants.ts';
-import { refuseUnlessReplayed } from '../../../statement/compatibility.ts';
+import { refuseUnlessReplayed, reportUnreplicableOnNewer } from '../../../statement/compatibility.ts';
 import type { Session, SessionWith } from '../../state/session.ts';
 import type { AccountStatement } from './account-names.ts';
 
 const NO_OPTIONS = { password: [], locked: undefined, comment: undefined, attribute: undefined };
 
-/** Throws 1235. */
+/** Returns the error with which MySQL 8.4 and 9 refuse a statement that MySQL 8.0 runs. */
+function newerMysqlError(statement: AccountStatement): SqlError | undefined {
+  const { kind } = statement;
+  if (kind === 'grant' && statement.privileges.some(({ name }) => name === 'SET_USER_ID'))
+    return sqlErrors.syntaxOfShoalOnly('SET_USER_ID');
+  if (kind !== 'create-user' && kind !== 'alter-user') return undefined;
+  const plugin = 'mysql_native_password';
+  const isNamed = statement.users.some((user) => user.plugin?.toLowerCase() === plugin);
+  return isNamed ? sqlErrors.pluginIsNotLoaded(plugin) : undefined;
+}
+
+/** Throws 1235, or in strict mode the error that would stop a replica. */
 export function checkIgnoredAccountClauses({ state }: Session, statement: AccountStatement): void {
   const { kind } = statement;
   // Dumps have root's right to grant PROXY on the anonymous account, which means nothing where nobody can be a proxy.
@@ -21,6 +32,7 @@ export function checkIgnoredAccountClauses({ state }: Session, statement: Accoun
   // Not even a replica may let an account in with fewer factors.
   if ((kind === 'create-user' || kind === 'alter-user') && statement.users.some((user) => user.hasMoreFactors))
     throw sqlErrors.notHonored('multifactor authentication', 'an account has exactly one authentication factor');
+  reportUnreplicableOnNewer(state, () => newerMysqlError(statement));
 }
 
 /**
