@@ -84,6 +84,10 @@ export async function readAccounts(migration: Migration): Promise<readonly Accou
       );
       continue;
     }
+    if (migration.isMariaDb && name === 'PUBLIC@')
+      progress.warn(
+        'the privileges of PUBLIC go to an ordinary role, which no account has; grant them to each account',
+      );
     const account = await ignoreErrnos(readAccount(source, name, migration), ERRNO.noSuchGrant, ERRNO.accountFailed);
     if (account !== undefined) accounts.push(account);
   }

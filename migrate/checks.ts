@@ -9,8 +9,9 @@ import { ERRNO, ignoreErrnos, MigrationError } from './errors.ts';
 import { grantedDatabase, hasLiteralGrants, widensGrants } from './literal-grants.ts';
 import { binlogRetention, isServiceDatabase } from './managed-services.ts';
 import type { Migration } from './migration.ts';
-import { listDatabases, listObjects, type MigrationProblem, problemWith, readSchema, type Schema } from './schema.ts';
+import { listDatabases, listObjects, type MigrationProblem, problemWith, type Schema } from './schema.ts';
 import { cascadeTargets, foreignKeySwitchers, logsReplicatedChanges, readBinlogFilter } from './source-binlog.ts';
+import { readSourceSchema } from './source-schema.ts';
 import { plainName } from './sql-text.ts';
 import { createState, dropState } from './state.ts';
 import { createStoredPrograms, createTables, dropDatabases, dropStoredPrograms } from './target-schema.ts';
@@ -218,11 +219,15 @@ export async function undoSchemaDryRun(migration: Migration): Promise<void> {
 
 /** Creates every object, without rows, on the target. The objects stay there. */
 async function dryRunSchemaCreation(migration: Migration): Promise<readonly MigrationProblem[]> {
-  const { source, target, progress, state } = migration;
+  const { target, progress, state } = migration;
   const taken = (await listObjects(target, state.ownDatabases)).map(({ database }) => database);
-  const schema = await readSchema(source, { ...state.selection, excluded: [...state.selection.excluded, ...taken] });
+  const schema = await readSourceSchema(migration, {
+    ...state.selection,
+    excluded: [...state.selection.excluded, ...taken],
+  });
   const accounts = await readAccounts(migration);
   progress.line(`Checking ${summarizeSchema(schema, accounts.length)}`);
+  for (const change of schema.changes) progress.warn(change);
   for (const table of schema.tables.filter(({ isTransactional }) => !isTransactional)) {
     progress.warn(`table ${plainName(table)} is not InnoDB, so its writers wait while it is copied or compared`);
   }

@@ -5,7 +5,7 @@ import type { Column, Table } from './schema.ts';
 import { zoneDependentColumns } from './time-zones.ts';
 
 /**
- * - `plain`: numbers and times, whose text is exact and ASCII.
+ * - `plain`: numbers, times, and MariaDB's UUIDs and addresses, whose text is exact and ASCII.
  * - `float`: the text of a FLOAT has only six digits, so the value is read as a DOUBLE. Like Shoal, the addition
  *   turns a negative zero into zero.
  * - `bits`: BIT, ENUM and SET are read as numbers. The text of an ENUM cannot tell the error value from an empty member.
@@ -14,7 +14,8 @@ import { zoneDependentColumns } from './time-zones.ts';
 export type ValueKind = 'plain' | 'float' | 'bits' | 'json' | 'text' | 'bytes';
 
 export function kindOf({ type, charset }: Column): ValueKind {
-  if (/^(\w*int|decimal|date|datetime|timestamp|time|year)$/.test(type) && !type.endsWith('point')) return 'plain';
+  if (/^(\w*int|decimal|date|datetime|timestamp|time|year|uuid|inet[46])$/.test(type) && !type.endsWith('point'))
+    return 'plain';
   if (type === 'float' || type === 'double') return 'float';
   if (type === 'bit' || type === 'enum' || type === 'set') return 'bits';
   if (type === 'json') return 'json';

@@ -5,7 +5,8 @@
  */
 
 import { findCharset, findCollation } from '../engine/index.ts';
-import { MIGRATION_DATABASE } from '../sql/index.ts';
+import { mariaDbCheckKey, unquoteName, withNewlyReservedNamesQuoted } from '../parser/index.ts';
+import { MIGRATION_DATABASE, parseSqlMode } from '../sql/index.ts';
 import { exactDefinition } from './exact-definition.ts';
 import type { Migration } from './migration.ts';
 import {
@@ -16,6 +17,7 @@ import {
   type Schema,
   type StoredProgramOrView,
   showCreateTable,
+  sqlModeOf,
   type Table,
 } from './schema.ts';
 import { plainName, replaceInBytes, sqlName } from './sql-text.ts';
@@ -43,6 +45,7 @@ const FOUR_BYTE_CHARACTER = /[\xf0-\xf4][\x80-\xbf]{3}/g;
 const LITERAL_WITH_INTRODUCER = /\b_([a-z\d]+)(?:'((?:[^'\\]|\\.)*)'| 0x([\dA-F]+))/g;
 const NAME_OR_LITERAL = /`(?:[^`]|``)*`|'(?:[^'\\]|\\.)*'|\b\d+\b|^.*? VIEW /gs;
 const COLLATION_OR_QUOTED = /`[^`]*`|'(?:[^'\\]|\\.)*'| CHARACTER SET (\w+)(?: COLLATE (\w+))?| COLLATE (\w+)/g;
+const CHECK_NAME = /(?<=^ {2}CONSTRAINT )`(?:[^`]|``)*`(?= CHECK )/gm;
 const MAX_DIFF_CHARACTERS = 200;
 
 function asUtf8(literal: string, charset: string, quoted: string | undefined, hex = ''): string {
@@ -91,13 +94,35 @@ function definitionClauses(object: SchemaObject): readonly string[] {
   return [`${definer} ${time} ${event} ${table}`.replace(/[`"]/g, '').toLowerCase(), body.trim().replace(/\s*;$/, '')];
 }
 
+/**
+ * Removes what depends on the history of a table from MariaDB. The name of a check may begin with an earlier name of the
+ * table, and ALTER COLUMN can make NULL the default of a TEXT only as an expression.
+ */
+function withoutMariaDbHistory(object: SchemaObject): SchemaObject {
+  if ('settings' in object) return object;
+  const text = object.definition.toString('latin1').replaceAll(' DEFAULT (NULL)', '');
+  const renamed = text.replace(CHECK_NAME, (name) => `\`${mariaDbCheckKey(unquoteName(name))}\``);
+  return { ...object, definition: Buffer.from(renamed, 'latin1') };
+}
+
+/** A program that was replicated from Shoal has the quotes that its binlog adds. */
+function withLoggedQuotes(object: SchemaObject): SchemaObject {
+  if (!('settings' in object)) return object;
+  const text = withNewlyReservedNamesQuoted(
+    object.definition.toString('latin1'),
+    parseSqlMode(sqlModeOf(object) ?? ''),
+  );
+  return { ...object, definition: Buffer.from(text, 'latin1') };
+}
+
+function comparable({ isMariaDb, isShoal }: Migration, object: SchemaObject): SchemaObject {
+  if (isMariaDb) return withoutMariaDbHistory(object);
+  return isShoal ? withLoggedQuotes(object) : object;
+}
+
 function clausesMissingFrom(parts: readonly string[], others: readonly string[]): readonly string[] {
   const known = new Set(others);
   return parts.filter((part) => !known.has(part));
-}
-
-function sqlModeOf(object: SchemaObject): string | undefined {
-  return 'settings' in object ? /sql_mode = '(.*?),?'/.exec(object.settings)?.[1] : undefined;
 }
 
 function isSameDefinition(theirs: SchemaObject, ours: SchemaObject): boolean {
@@ -153,9 +178,11 @@ async function replaceRewrittenView(
 async function differenceOf(
   migration: Migration,
   original: SchemaObject,
-  ours: SchemaObject,
+  found: SchemaObject,
 ): Promise<string | undefined> {
-  const theirs = isSameDefinition(original, ours) ? original : await normalizeOnTarget(migration, original);
+  if (isSameDefinition(original, found)) return undefined;
+  const theirs = comparable(migration, await normalizeOnTarget(migration, original));
+  const ours = comparable(migration, found);
   if (isSameDefinition(theirs, ours)) return undefined;
   if (ours.kind === 'VIEW' && (await replaceRewrittenView(migration, original, ours))) return undefined;
   // The body of a program may contain secrets.

@@ -31,6 +31,8 @@ const MAX_LISTED_DIFFERENCES = 50;
 const SCHEMA_CHANGE_ERRNOS = [ERRNO.definitionChanged, ERRNO.noSuchTable, ERRNO.unknownColumn];
 
 interface Comparison {
+  /** The source's definitions were compared after a translation that the user may notice. */
+  isTranslated: boolean;
   /** Tables for which this is true are not compared. */
   readonly isVerified: (table: Table) => boolean;
   readonly skipped: Set<string>;
@@ -93,6 +95,8 @@ async function openSnapshots(
     });
     await replicateUpToPosition(migration, snapshot.position);
     await Promise.all(readers.map(startSnapshotTransaction));
+    for (const change of snapshot.schema.changes) migration.progress.warn(change);
+    comparison.isTranslated ||= snapshot.schema.changes.length > 0;
     comparison.differences.push(
       ...(await compareDefinitions(migration, snapshot.schema)),
       ...(await compareAccounts(migration, snapshot.accounts, snapshot.schema)),
@@ -144,6 +148,7 @@ export async function compareServers(
     compared: new Map(),
     changed: new Set(),
     differences: [],
+    isTranslated: false,
   };
   const { skipped, compared, changed, differences } = comparison;
   const before = await beginVerification(migration);
@@ -158,7 +163,8 @@ export async function compareServers(
   }
   const counts = [...compared.values()];
   const rows = counts.reduce((sum, count) => sum + count.rows, 0);
-  progress.line(`Definitions ${migration.state.selection.hasAccounts ? 'and accounts ' : ''}are equal`);
+  const exceptions = comparison.isTranslated ? ', apart from the changes that the warnings name' : '';
+  progress.line(`Definitions ${migration.state.selection.hasAccounts ? 'and accounts ' : ''}are equal${exceptions}`);
   progress.line(`Checksums are equal: ${formatCount(rows, 'row')} in ${formatCount(compared.size, 'table')}`);
   if (skipped.size > 0) {
     const reason = 'only replication has changed them since the last comparison';

@@ -29,6 +29,8 @@ export interface Column {
 export interface Table extends ObjectName {
   /** CREATE TABLE without the AUTO_INCREMENT counter, which changes with the rows. */
   readonly definition: Buffer;
+  /** The same statement in the server's own dialect. */
+  readonly shownDefinition: Buffer;
   readonly nextId: bigint | undefined;
   /** Tells a table from another one of the same name and definition. */
   readonly createTime: string | undefined;
@@ -53,8 +55,10 @@ export interface Schema {
   readonly tables: readonly Table[];
   /** Routines come first, then views, triggers in the order in which they fire, and events. */
   readonly programs: readonly StoredProgramOrView[];
-  /** The objects whose definitions the server refused to show. */
+  /** The objects whose definitions the server refused to show, or that MySQL's dialect cannot express. */
   readonly unreadable: readonly MigrationProblem[];
+  /** What the translation from another dialect has changed, as far as the user may notice it. */
+  readonly changes: readonly string[];
 }
 
 export interface MigrationProblem {
@@ -65,6 +69,10 @@ export interface MigrationProblem {
 
 export function problemWith(object: ObjectName, reason: string): MigrationProblem {
   return { excludable: plainName(object), text: `${object.kind.toLowerCase()} ${plainName(object)}: ${reason}` };
+}
+
+export function sqlModeOf(object: Table | StoredProgramOrView): string | undefined {
+  return 'settings' in object ? /sql_mode = '(.*?),?'/.exec(object.settings)?.[1] : undefined;
 }
 
 const AUTO_INCREMENT_OPTION = /(\n\)[^\n']*?) AUTO_INCREMENT=(\d+)/;
@@ -122,12 +130,14 @@ export async function listObjects(server: Connection, databases: readonly string
 export async function showCreateTable(
   server: Connection,
   table: QualifiedName,
-): Promise<Pick<Table, 'definition' | 'nextId'>> {
+): Promise<Pick<Table, 'definition' | 'shownDefinition' | 'nextId'>> {
   const [row] = await server.rawRows(`SHOW CREATE TABLE ${sqlName(table)}`);
   const text = row?.[1] ?? Buffer.alloc(0);
   const counter = AUTO_INCREMENT_OPTION.exec(text.toString('latin1'))?.[2];
+  const definition = replaceInBytes(text, AUTO_INCREMENT_OPTION, '$1');
   return {
-    definition: replaceInBytes(text, AUTO_INCREMENT_OPTION, '$1'),
+    definition,
+    shownDefinition: definition,
     nextId: counter === undefined ? undefined : BigInt(counter),
   };
 }
@@ -157,7 +167,9 @@ async function readPrimaryKeys(
   return keys;
 }
 
-type TableMetadata = Omit<Table, keyof ObjectName | 'definition' | 'nextId'> & { readonly type: string | undefined };
+type TableMetadata = Omit<Table, keyof ObjectName | 'definition' | 'shownDefinition' | 'nextId'> & {
+  readonly type: string | undefined;
+};
 
 async function readTableFacts(server: Connection, databases: readonly string[]): Promise<Map<string, TableMetadata>> {
   const columns = await readColumns(server, databases);
@@ -231,6 +243,7 @@ export async function readSchema(server: Connection, selection: Selection): Prom
     tables: [] as Table[],
     programs: [] as StoredProgramOrView[],
     unreadable: [] as MigrationProblem[],
+    changes: [],
   };
   const read = async (object: ObjectName): Promise<void> => {
     if (object.kind === 'TRIGGER' && orphans.has(plainName(object))) return;
@@ -260,7 +273,7 @@ export async function isUnchanged(server: Connection, table: Table): Promise<boo
   const now = await ignoreErrnos(showCreateTable(server, table), ...NOT_FOUND_ERRNOS);
   const createTime = await server.value(`SELECT CREATE_TIME FROM information_schema.TABLES
     WHERE TABLE_SCHEMA = ${quoteString(table.database)} AND TABLE_NAME = ${quoteString(table.name)}`);
-  return now?.definition.equals(table.definition) === true && createTime === table.createTime;
+  return now?.definition.equals(table.shownDefinition) === true && createTime === table.createTime;
 }
 
 /** Returns whether a selected table has another engine than InnoDB. */

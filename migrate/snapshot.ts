@@ -15,8 +15,9 @@ import { type Account, readAccounts } from './accounts.ts';
 import type { Connection, NamedRow } from './connection.ts';
 import { ERRNO, ignoreErrnos, MigrationError } from './errors.ts';
 import type { Migration } from './migration.ts';
-import { hasNonInnoDbTables, isUnchanged, readSchema, type Schema, type Table } from './schema.ts';
+import { hasNonInnoDbTables, isUnchanged, type Schema, type Table } from './schema.ts';
 import { blockWrites, CHANGING_DEFINITIONS, isOutdated, keepLocked, openLocker } from './source-lock.ts';
+import { readSourceSchema } from './source-schema.ts';
 import { sqlName } from './sql-text.ts';
 
 const LOCK_ATTEMPTS = 10;
@@ -119,7 +120,7 @@ async function trySnapshot(
     const position = await readPosition(source);
     const allowsWrites = lock.hasBackupLock && !(await hasNonInnoDbTables(source, state.selection));
     if (allowsWrites) await locker.run('UNLOCK TABLES');
-    const schema = await readSchema(source, state.selection);
+    const schema = await readSourceSchema(migration);
     const accounts = await readAccounts(migration);
     if (isOutdated(lock, schema, accounts)) return CHANGING_DEFINITIONS;
     const tables = inReadingOrder(schema.tables.filter(wants));

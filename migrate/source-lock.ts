@@ -8,7 +8,8 @@ import { type Account, readAccounts } from './accounts.ts';
 import type { Connection } from './connection.ts';
 import { ERRNO, hasErrno, ignoreErrnos } from './errors.ts';
 import type { Migration } from './migration.ts';
-import { readSchema, type Schema, type Table } from './schema.ts';
+import type { Schema, Table } from './schema.ts';
+import { readSourceSchema } from './source-schema.ts';
 import { sqlName } from './sql-text.ts';
 
 /** Writers queue behind a lock while it waits for a long statement, so it gives up soon and tries again. */
@@ -58,7 +59,7 @@ export function isOutdated({ definitionsBefore }: SourceLock, schema: Schema, ac
 }
 
 async function lockSelectedTables(migration: Migration, locker: Connection): Promise<string> {
-  const schema = await readSchema(migration.source, migration.state.selection);
+  const schema = await readSourceSchema(migration);
   const accounts = await readAccounts(migration);
   await lockTables(locker, schema.tables);
   return describeDefinitions(schema, accounts);

@@ -27,6 +27,13 @@ const ENABLED_EVENT = /^(.*? ON COMPLETION (?:NOT )?PRESERVE )(?:ENABLE|DISABLE 
 /** MySQL's warnings about deprecated syntax, which say nothing about the copy. */
 const DEPRECATION_WARNING_CODES = [1287, 1681, 3719, 3720, 3778, 4095];
 
+/** Without strict mode, these are warnings that a default is lost, or that a key, a type or a comment is changed. */
+const LOSS_WARNING_CODES = [1071, 1101, 1246, 1628, 1629, 1688];
+
+function isLoss({ errno, message }: Warning): boolean {
+  return LOSS_WARNING_CODES.includes(errno) && !message.startsWith('MySQL replicas cannot follow');
+}
+
 /** Shoal refuses DATA DIRECTORY, INDEX DIRECTORY and TABLESPACE only if it honors the rest of a definition. */
 const LOCATION_ERRNOS = [1031, 3121, 3510];
 
@@ -49,6 +56,11 @@ export async function createObject(
     await target.run(`USE ${quoteIdentifier(database)}`);
     if ('settings' in object) await target.run(`SET ${object.settings}`);
     const warnings = await runWithoutLocations(target, statement);
+    const loss = kind === 'TABLE' ? warnings.find(isLoss) : undefined;
+    if (loss !== undefined) {
+      await dropObjects(target, [object]);
+      return new ServerError('the target', loss.errno, loss.message);
+    }
     const drops = kind === 'TABLE' ? columnsWithoutDefault(definition).map((name) => `ALTER ${name} DROP DEFAULT`) : [];
     if (drops.length > 0) await target.run(`ALTER TABLE ${sqlName(object)} ${drops.join(', ')}`);
     return warnings;

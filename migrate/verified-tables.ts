@@ -7,8 +7,9 @@ import { createHash } from 'node:crypto';
 import { quoteIdentifier } from '../parser/index.ts';
 import { findGap, markContinuity } from './continuity.ts';
 import type { Migration } from './migration.ts';
-import { readSchema, type Table } from './schema.ts';
+import type { Table } from './schema.ts';
 import { cascadeTargets, FOREIGN_KEY_SWITCH, foreignKeySwitchers } from './source-binlog.ts';
+import { readSourceSchema } from './source-schema.ts';
 import { plainName, sqlName } from './sql-text.ts';
 import type { Verification } from './state.ts';
 import { binlogEnd, type LoggedChange, visitChanges } from './target-binlog.ts';
@@ -55,11 +56,11 @@ async function unaffectedTables(
 
 /** Returns a test for the tables that need no comparison. */
 export async function findVerifiedTables(migration: Migration): Promise<(table: Table) => boolean> {
-  const { source, state, progress } = migration;
+  const { state, progress } = migration;
   const { verified } = state;
   if (verified === undefined) return () => false;
   const rowsOf = (table: Table): number => Math.max(table.estimatedRows, verified.tables[sqlName(table)]?.rows ?? 0);
-  const { tables } = await readSchema(source, state.selection);
+  const { tables } = await readSourceSchema(migration);
   let rows = 0;
   const large = tables
     .toSorted((a, b) => rowsOf(a) - rowsOf(b))

@@ -30,7 +30,7 @@ const ABSENT_MODULES = new Map([
   ['selfsigned', 'TLS'],
 ]);
 
-/** Files that need a cluster or a helper process, each with the name that other files import from it. */
+/** Files that need a cluster, a helper process or another server, each with the name that other files import from it. */
 const SERVER_FILES = new Map([
   [join(root, 'sql', 'gateway-deployment.ts'), 'openGateway'],
   [join(root, 'sql', 'columnar', 'columnar-replicas.ts'), 'ColumnarReplicas'],
@@ -38,6 +38,7 @@ const SERVER_FILES = new Map([
   [join(root, 'sql', 'offload', 'offload.ts'), 'QueryOffloader'],
   [join(root, 'sql', 'columnar', 'columnar-router.ts'), 'ColumnarRouter'],
   [join(root, 'sql', 'columnar', 'nodes', 'columnar-nodes.ts'), 'ColumnarNodes'],
+  [join(root, 'sql', 'background', 'replica', 'mariadb-source.ts'), 'statementsForMariaDb'],
 ]);
 
 const UNAVAILABLE = `import { unavailableInBrowser } from ${JSON.stringify(join(root, 'base', 'env', 'unavailable.ts'))};`;

@@ -250,9 +250,10 @@ export const SOAK = [
   script(
     'migrate-more',
     15,
-    'test:ecosystem migrate bad-input partial managed services cascades interrupted large exact mariadb playground shoal',
+    'test:ecosystem migrate bad-input partial managed services cascades interrupted large exact playground shoal',
     ALONE,
   ),
+  script('migrate-mariadb', 10, 'test:ecosystem migrate mariadb mariadb11 mariadb-dialect mariadb11-dialect', ALONE),
   timed('http-faults-nodes', 10, 'test:ecosystem http-faults --nodes', ALONE),
   timed('browser-faults-long', 10, 'test:browser-faults'),
   script('windows', 30, 'test:windows', { alone: true, installs: true }),

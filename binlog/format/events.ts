@@ -141,6 +141,8 @@ export interface QueryEvent {
   readonly ddlXid?: bigint | undefined;
   /** The id of default_collation_for_utf8mb4, which is 255 by default in MySQL 8. */
   readonly defaultCollation?: number | undefined;
+  /** MariaDB's character_set_collations, which is only read. A character set is given by the id of its first collation. */
+  readonly charsetCollations?: readonly (readonly [charset: number, collation: number])[] | undefined;
   readonly requiresPrimaryKey?: boolean | undefined;
   readonly encryptsByDefault?: boolean | undefined;
 }

@@ -1,6 +1,8 @@
 /** Decodes what a MariaDB source logs differently from MySQL. */
 
 import { ByteReader } from '../../base/index.ts';
+import { findCharset, findCollation } from '../../engine/index.ts';
+import { fromMariaDbCollation, mariaDbCollationName } from '../../parser/index.ts';
 import { EVENT } from './event-types.ts';
 import { type QueryEvent, xaXidText } from './events.ts';
 
@@ -51,14 +53,22 @@ export function readMariaDbGtid(body: Buffer): MariaDbGtid {
 
 /** MariaDB has this setting among the option bits. */
 const EXPLICIT_TIMESTAMP_DEFAULTS = 1 << 24;
-/** MariaDB's own collations start here: NO PAD variants at 1024, and those of UCA 14 at 2048. */
-const MARIADB_COLLATION_BASE_IDS = { noPad: 1024, utf8mb3: 2048, utf8mb4: 2304 };
-const UTF8MB3_UNICODE_520_CI = 214;
-const UTF8MB4_0900_AI_CI = 255;
 
+/** A session's collation that has no replacement gets the default one of its character set. */
 function mysqlCollation(id: number): number {
-  if (id >= MARIADB_COLLATION_BASE_IDS.utf8mb4) return UTF8MB4_0900_AI_CI;
-  return id >= MARIADB_COLLATION_BASE_IDS.utf8mb3 ? UTF8MB3_UNICODE_520_CI : id % MARIADB_COLLATION_BASE_IDS.noPad;
+  const name = mariaDbCollationName(id) ?? '';
+  const charset = name.split('_')[0] ?? '';
+  return (
+    (findCollation(fromMariaDbCollation(name).name) ?? findCollation(findCharset(charset)?.defaultCollation ?? ''))
+      ?.id ?? id
+  );
+}
+
+/** Returns the default collation of each character set that the event names one for. */
+export function defaultCollationsOf({ charsetCollations = [] }: QueryEvent): Readonly<Record<string, string>> {
+  return Object.fromEntries(
+    charsetCollations.map(([charset, id]) => [findCollation(charset)?.charset, mariaDbCollationName(id)]),
+  );
 }
 
 /** Replaces the session settings of a statement by their closest equivalents in MySQL. */

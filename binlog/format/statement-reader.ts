@@ -19,6 +19,7 @@ export type ParsedGtidEvent = Omit<GtidEvent, 'followingBytes'> & { readonly tra
 
 /** A status variable that Shoal does not write. */
 const COLLATION_DATABASE = 8;
+const MARIADB_STATUS = { microseconds: 128, xid: 129, charsetCollations: 131 } as const;
 /** This bit in the commit time or the version means that the original server's value follows. */
 const ORIGINAL_VALUE_PRESENT_BITS = { time: 2 ** 55, version: 2 ** 31 };
 
@@ -126,14 +127,21 @@ const STATUS_READERS: Readonly<Record<number, (status: ByteReader, event: Writab
   [STATUS_VARIABLE_CODE.invoker]: (status, event) =>
     (event.invoker = { user: readSizedText(status), host: readSizedText(status) }),
   [STATUS_VARIABLE_CODE.changedDatabases]: (status, event) => (event.changedDatabases = readDatabases(status)),
-  [STATUS_VARIABLE_CODE.microseconds]: (status, event) =>
-    (event.microseconds = status.u16le() + status.u8() * 0x1_0000),
+  [STATUS_VARIABLE_CODE.microseconds]: readMicroseconds,
   [STATUS_VARIABLE_CODE.timestampsAreNullable]: (status, event) => (event.timestampsAreNullable = status.u8() === 1),
   [STATUS_VARIABLE_CODE.ddlXid]: (status, event) => (event.ddlXid = status.u64le()),
   [STATUS_VARIABLE_CODE.defaultCollation]: (status, event) => (event.defaultCollation = status.u16le()),
   [STATUS_VARIABLE_CODE.requiresPrimaryKey]: (status, event) => (event.requiresPrimaryKey = status.u8() === 1),
   [STATUS_VARIABLE_CODE.encryptsByDefault]: (status, event) => (event.encryptsByDefault = status.u8() === 1),
+  [MARIADB_STATUS.microseconds]: readMicroseconds,
+  [MARIADB_STATUS.xid]: (status) => status.skip(8),
+  [MARIADB_STATUS.charsetCollations]: (status, event) =>
+    (event.charsetCollations = Array.from({ length: status.u8() }, () => [status.u16le(), status.u16le()])),
 };
+
+function readMicroseconds(status: ByteReader, event: Writable<QueryEvent>): void {
+  event.microseconds = status.u16le() + status.u8() * 0x1_0000;
+}
 
 function readSizedText(status: ByteReader): string {
   return status.utf8(status.u8());

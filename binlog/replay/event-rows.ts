@@ -2,11 +2,12 @@
 
 import { type ColumnInfo, type FieldType, fieldTypes } from '../../engine/index.ts';
 import type { ColumnMatch, ReplayedRow, ReplayedRows } from '../../sql/index.ts';
-import { columnFormat, MYSQL_TYPE } from '../format/column-format.ts';
+import { columnFormat, MYSQL_TYPE, maxBytesOf } from '../format/column-format.ts';
 import { EVENT, ROWS_FLAG } from '../format/event-types.ts';
 import { readRows } from '../format/rows-reader.ts';
 import { type MappedTable, readTableMap } from '../format/table-reader.ts';
-import { matchTypes } from './type-match.ts';
+import { type TextForm, textFormOf } from './mariadb-values.ts';
+import { matchTypes, type SourceColumnType } from './type-match.ts';
 
 export const ROWS_KINDS: ReadonlyMap<number, ReplayedRows['kind']> = new Map([
   [EVENT.writeRows, 'insert'],
@@ -30,6 +31,8 @@ interface TargetTableBinding {
   readonly matches: readonly ColumnMatch[];
   /** The source's table with the types to which its values are decoded. */
   readonly table: MappedTable;
+  /** The columns whose bytes are then converted to text, by their position. */
+  readonly textForms: ReadonlyMap<number, TextForm>;
 }
 
 /** A TABLE_MAP event. It remembers how it fits the local table, because a source repeats it for every statement. */
@@ -48,20 +51,31 @@ export class SourceTable {
   bindToTargetColumns(columns: readonly ColumnInfo[]): TargetTableBinding {
     if (this.#targetBinding?.columns === columns) return this.#targetBinding;
     const { mapped } = this;
-    const matches = columns.slice(0, mapped.columns.length).map((column, i) => this.#matchColumn(column, i));
+    const textForms = new Map<number, TextForm>();
+    const matches = columns.slice(0, mapped.columns.length).map((column, i): ColumnMatch => {
+      const sent = this.#sentType(i);
+      if (!this.#isMariaDb) return matchTypes(sent, column);
+      if (sent.type === MYSQL_TYPE.blob && column.type.name === 'json') return JSON_AS_TEXT;
+      if (sent.type === MYSQL_TYPE.varchar && column.type.vector !== undefined)
+        return { kind: 'aliased', type: fieldTypes.varbinary(maxBytesOf(sent)) };
+      const form = textFormOf(sent, column.type);
+      if (form === undefined) return matchTypes(sent, column);
+      textForms.set(i, form);
+      return { kind: 'same' };
+    });
     const typed = mapped.columns.map((column, i) => {
-      const type = decodedType(matches[i], columns[i]) ?? column.type;
+      const form = textForms.get(i);
+      const type = form ? fieldTypes.binary(form.bytes) : (decodedType(matches[i], columns[i]) ?? column.type);
       return { ...column, type, format: columnFormat(type, column.declaredType) };
     });
-    this.#targetBinding = { columns, matches, table: { ...mapped, columns: typed } };
+    this.#targetBinding = { columns, matches, textForms, table: { ...mapped, columns: typed } };
     return this.#targetBinding;
   }
 
-  #matchColumn(column: ColumnInfo, i: number): ColumnMatch {
+  #sentType(i: number): SourceColumnType {
     const { columns, metadata } = this.mapped;
     const { format, type } = columns[i] as (typeof columns)[number];
-    if (this.#isMariaDb && format.type === MYSQL_TYPE.blob && column.type.name === 'json') return JSON_AS_TEXT;
-    return matchTypes({ type: format.type, metadata: metadata[i] ?? [], fieldType: type }, column);
+    return { type: format.type, metadata: metadata[i] ?? [], fieldType: type };
   }
 }
 
@@ -118,6 +132,12 @@ export class EventRows implements ReplayedRows {
   }
 
   rows(columns: readonly ColumnInfo[]): readonly ReplayedRow[] {
-    return readRows(this.type, this.body, this.source.bindToTargetColumns(columns).table).rows;
+    const { table, textForms } = this.source.bindToTargetColumns(columns);
+    const { rows } = readRows(this.type, this.body, table);
+    if (textForms.size === 0) return rows;
+    const asText = (image: ReplayedRow['before']): ReplayedRow['before'] =>
+      image?.map((value, i) => (value instanceof Uint8Array ? (textForms.get(i)?.format(value) ?? value) : value)) ??
+      null;
+    return rows.map(({ before, after }) => ({ before: asText(before), after: asText(after) }));
   }
 }

@@ -20,7 +20,13 @@ import { inflateFrom, payloadEvents } from '../format/compressed-events.ts';
 import { DamagedLog, type ParsedEvent, readEvent } from '../format/event-reader.ts';
 import { EVENT, EVENT_FLAG, HEADER_BYTES, POSITION_WRAP } from '../format/event-types.ts';
 import { MYSQL_ROW_COPY_COMMENT, xaXidText } from '../format/events.ts';
-import { fromMariaDbQuery, MARIADB_EVENT, readMariaDbGtid, UNCOMPRESSED_ROWS } from '../format/mariadb-reader.ts';
+import {
+  defaultCollationsOf,
+  fromMariaDbQuery,
+  MARIADB_EVENT,
+  readMariaDbGtid,
+  UNCOMPRESSED_ROWS,
+} from '../format/mariadb-reader.ts';
 import { rowImagesOffset, tableNumberOf } from '../format/rows-reader.ts';
 import { queryTextOffset, readGtidHead, readQuery, readXaPrepare } from '../format/statement-reader.ts';
 import { EventRows, MAX_TABLE_MAPS, ROWS_KINDS, SourceTable } from './event-rows.ts';
@@ -260,6 +266,7 @@ export class SourceDecoder implements StreamDecoder {
         database,
         usesDatabase: (flags & EVENT_FLAG.suppressUse) === 0,
         settings: querySettings(query, seconds, this.#resolveSourceTimeZone(query.timeZone)),
+        ...(this.#isMariaDb && { defaultCollations: defaultCollationsOf(query) }),
         invoker: invoker === undefined || invoker.user === '' ? undefined : `${invoker.user}@${invoker.host}`,
       },
       body.length,

@@ -56,6 +56,8 @@ export interface SourceStatement {
   readonly usesDatabase: boolean;
   /** The session variables, with their values as SQL literals. */
   readonly settings: Readonly<Record<string, string>>;
+  /** MariaDB's `character_set_collations`, if the statement depends on it. */
+  readonly defaultCollations?: Readonly<Record<string, string>> | undefined;
   /** The account that CURRENT_USER stands for, as `user@host`. */
   readonly invoker: string | undefined;
 }

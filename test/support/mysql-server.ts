@@ -77,7 +77,7 @@ function emptyDataDirectory(version: MySqlVersion): string {
   return empty;
 }
 
-async function acceptsConnections(url: string): Promise<boolean> {
+export async function acceptsConnections(url: string): Promise<boolean> {
   try {
     await (await createConnection(url)).end();
     return true;

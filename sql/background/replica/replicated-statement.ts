@@ -63,21 +63,23 @@ export class ReplicatedStatement {
     const original =
       state.charsets.client === undefined ? source.text : toUtf8(source.text, state.charsets.client, state.sqlMode);
     const schema = planner.schema();
-    const own = translateSourceStatement(original, {
+    const translated = translateSourceStatement(original, {
       ...dialect,
       source,
       database,
       schema,
       parsing: plans.parseOptions,
     });
+    const own = translated.at(-1);
+    if (own === undefined) return undefined;
     const { statement } = own;
     const { accounts } = client.session.server;
     const escapes =
       hasLiteralGrants === true &&
       !accounts.hasLiteralDatabaseGrants &&
       (statement.kind === 'grant' || statement.kind === 'revoke');
-    const selected = filter
-      .statementsToApply(own, schema, { invoker: source.invoker, sqlMode: state.sqlMode })
+    const selected = translated
+      .flatMap((each) => filter.statementsToApply(each, schema, { invoker: source.invoker, sqlMode: state.sqlMode }))
       .map((each) =>
         escapes
           ? { ...each, text: withEscapedDatabase(each.text, { database, sqlMode: state.sqlMode, accounts }) }
@@ -95,14 +97,28 @@ export class ReplicatedStatement {
     if (logged === 'rows' || selects) throw sqlErrors.sourceLogsStatements(what);
     if (logged === 'never') throw sqlErrors.unsupportedSourceEvent(what);
     const loggedLater = startsTransaction(statement) ? own.text.toString() : undefined;
-    return new ReplicatedStatement(applier, { source, original, selected, database, loggedLater });
+    // An ALTER DATABASE without a name is logged with its subject, which it then needs as the default database.
+    const usesDatabase = source.usesDatabase || (statement.kind === 'alter-database' && statement.name === undefined);
+    return new ReplicatedStatement(applier, {
+      source: { ...source, usesDatabase },
+      original,
+      selected,
+      database,
+      loggedLater,
+    });
   }
 
   /** Runs the statement. The transaction in which it takes effect also commits `step`. */
   async run(step: ReplicatedStep, gtid: string | undefined): Promise<void> {
     const { session } = this.#applier;
-    const { selected, loggedLater } = this.#prepared;
-    for (const statement of selected.slice(0, -1)) await this.#execute(statement);
+    const { source, selected, loggedLater } = this.#prepared;
+    // MariaDB's CREATE OR REPLACE, which becomes a DROP and a CREATE, keeps the grants on a routine.
+    session.keepsRoutineGrants = source.server.product === 'mariadb';
+    try {
+      for (const statement of selected.slice(0, -1)) await this.#execute(statement);
+    } finally {
+      session.keepsRoutineGrants = false;
+    }
     this.#setSessionVariables({ gtid_next: gtid ?? 'AUTOMATIC', sql_log_bin: Number(loggedLater === undefined) });
     session.replicatedStep = step;
     try {

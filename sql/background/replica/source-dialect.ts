@@ -19,6 +19,7 @@ import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
 import { unpreparedParseOptions } from '../../session/state/client-text.ts';
 import type { SourceDefaults, SourceStatement } from '../../statement/source-stream.ts';
 import type { LoggedStatement } from './applier-filter.ts';
+import { statementsForMariaDb } from './mariadb-source.ts';
 
 export interface DialectRewriteContext extends Pick<SourceDefaults, 'foldsNames'> {
   readonly source: SourceStatement;
@@ -31,8 +32,18 @@ export interface DialectRewriteContext extends Pick<SourceDefaults, 'foldsNames'
 /** Early versions logged the internal prefix of a routine's name in GRANT. */
 const ROUTINE_PREFIX = /^(GRANT .* ON (PROCEDURE|FUNCTION) .*`\.`)\0\2\0/s;
 
-/** `given` is in UTF-8. The result has the same buffer if nothing is rewritten. Throws the errors of `parse`. */
-export function translateSourceStatement(given: Buffer, dialect: DialectRewriteContext): LoggedStatement {
+/**
+ * Returns the statements to run in place of `given`, which is in UTF-8. The result has the same buffer if nothing is
+ * rewritten. Throws the errors of `parse`, and 1235.
+ */
+export function translateSourceStatement(given: Buffer, dialect: DialectRewriteContext): readonly LoggedStatement[] {
+  const mode = dialect.parsing.sqlMode ?? DEFAULT_PARSER_MODE;
+  const texts =
+    dialect.source.server.product === 'mariadb' ? statementsForMariaDb(given, { ...dialect, mode }) : [given];
+  return texts.map((text) => withSourceMeaning(text, dialect));
+}
+
+function withSourceMeaning(given: Buffer, dialect: DialectRewriteContext): LoggedStatement {
   const { source, database, schema, parsing, foldsNames } = dialect;
   const mode = parsing.sqlMode ?? DEFAULT_PARSER_MODE;
   // MySQL logs a versioned comment that it has skipped as an ordinary comment.

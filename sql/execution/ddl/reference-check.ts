@@ -11,6 +11,7 @@ import {
 } from '../../../engine/index.ts';
 import { isTemporaryTable } from '../../metadata/temporary-ids.ts';
 import type { SchemaEdit } from '../../schema/catalog/catalog.ts';
+import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
 import { ttlOf } from '../../schema/catalog/table-ttl.ts';
 import { tablesOf } from '../../schema/catalog/versions/databases.ts';
 import { qualifiedNameKey, SchemaIndex } from '../../schema/catalog/versions/schema-index.ts';
@@ -54,6 +55,11 @@ export function checkReferences(
 const TABLES_BY_CONSTRAINT = new SchemaIndex(tablesOf, ({ foreignKeys, checks }, database) =>
   [...foreignKeys, ...checks].map(({ name }) => qualifiedNameKey(database, name.toLowerCase())),
 );
+
+/** Returns whether a table of the database has a check or a foreign key of this name. */
+export function hasConstraint(schema: CatalogSnapshot, database: string, name: string): boolean {
+  return schema.index(TABLES_BY_CONSTRAINT).get(qualifiedNameKey(database, name.toLowerCase())) !== undefined;
+}
 
 /** Names of foreign keys (1826) and of checks (3822) must be unique within a database. */
 export function checkConstraintNames(schema: SchemaEdit, database: string, table: TableInfo, before?: TableInfo): void {

@@ -54,6 +54,7 @@ export async function withRevokedGrants(
   const routine = routineOf(session, statement);
   const before = routine && session.planner.schema().program(routine.type, routine.database, routine.name);
   await drop();
+  if (session.keepsRoutineGrants === true) return;
   // A dump grants privileges on a routine before it runs DROP ... IF EXISTS and CREATE for it.
   if (routine === undefined || (before === undefined && statement.ifExists)) return;
   const { accounts } = session.server;

@@ -71,6 +71,8 @@ export class Session {
   readonly gtidNext: GtidNext;
   /** Set while a replication channel runs a statement that commits by itself. */
   replicatedStep: ReplicatedStep | undefined;
+  /** Set while a replication channel drops a routine only to create it again. */
+  keepsRoutineGrants?: boolean;
   readonly locks: HeldLocks;
   readonly functions: SessionFunctionsView;
   readonly plans: SessionPlans;

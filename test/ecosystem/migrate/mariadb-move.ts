@@ -17,7 +17,7 @@ function objects(n: number): string {
     CREATE FUNCTION f${n}(a INT) RETURNS INT DETERMINISTIC RETURN a; CREATE EVENT e${n} ON SCHEDULE EVERY 1 DAY DO DO 1`;
 }
 
-async function move(source: Server, shoal: Server): Promise<void> {
+export async function moveFromMariaDbAndBack(source: Server, shoal: Server): Promise<void> {
   await shoal.connection.query(`${UNSELECTED}; CREATE USER back IDENTIFIED WITH mysql_native_password BY 'secret';
     GRANT REPLICATION SLAVE ON *.* TO back`);
   await source.connection.query(`${UNSELECTED}; CREATE DATABASE moves; USE moves; ${objects(1)};
@@ -38,12 +38,15 @@ async function move(source: Server, shoal: Server): Promise<void> {
   assert.deepEqual(await rowsOf(source, 'SELECT stays.f()'), [['1']]);
 }
 
-export async function moveFromMariaDb(): Promise<void> {
-  const source = await startSource('mariadb');
+export async function withMariaDb(
+  name: 'mariadb' | 'mariadb11',
+  work: (source: Server, shoal: Server) => Promise<void>,
+): Promise<void> {
+  const source = await startSource(name);
   try {
     const { port, stop } = await startShoal();
     try {
-      await withServer(source.port, (from) => withServer(port, (to) => move(from, to)));
+      await withServer(source.port, (from) => withServer(port, (to) => work(from, to)));
     } finally {
       await stop();
     }

@@ -12,7 +12,8 @@ import { copyAndCompareExactly } from './exact-copy.ts';
 import { resumeCutover } from './interrupted-cutover.ts';
 import { moveLargeTable } from './large-move.ts';
 import { moveWithoutGlobalLock } from './managed-move.ts';
-import { moveFromMariaDb } from './mariadb-move.ts';
+import { followMariaDbDialect } from './mariadb-dialect.ts';
+import { moveFromMariaDbAndBack, withMariaDb } from './mariadb-move.ts';
 import { stayInsideSelection } from './partial-move.ts';
 import {
   type Source,
@@ -66,7 +67,10 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
   server: scenario(moveEverything, startSingleServer),
   playground: scenario(moveEverything, startPlayground),
   shoal: scenario(moveFromShoal, startSmallCluster, startShoalSource),
-  mariadb: moveFromMariaDb,
+  mariadb: () => withMariaDb('mariadb', moveFromMariaDbAndBack),
+  mariadb11: () => withMariaDb('mariadb11', moveFromMariaDbAndBack),
+  'mariadb-dialect': () => withMariaDb('mariadb', followMariaDbDialect),
+  'mariadb11-dialect': () => withMariaDb('mariadb11', followMariaDbDialect),
   sources: async () => {
     if ((await runSources(['--source', 'mysql9,mariadb,shoal'])) !== 0)
       throw new Error('replication from another source failed');

@@ -37,6 +37,8 @@ export async function moveFromShoal(source: Source, target: Target): Promise<voi
     copied,
     /columnar replicas are not copied.*extras\.spread\n.*resource groups are not copied.*: reports\n/,
   );
+  // The binlog quotes this name, which is no difference.
+  await source.connection.query('CREATE PROCEDURE extras.guide(manual INT) SELECT manual + 1');
   await source.connection.query('SET GLOBAL tidb_ttl_job_enable = ON');
   await waitUntil('the row has expired', async () => (await rowsOf(source, EXPIRED)).join() === '0');
 

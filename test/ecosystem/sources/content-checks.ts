@@ -75,7 +75,7 @@ export const CONTENT_CHECKS: readonly Check[] = [
       ...TYPE_CHANGES,
       'SET GLOBAL log_bin_compress = OFF',
     ],
-    ['mariadb'],
+    ['mariadb', 'mariadb11'],
   ),
   script(
     'a binlog without checksums',
@@ -86,7 +86,7 @@ export const CONTENT_CHECKS: readonly Check[] = [
       'SET GLOBAL binlog_checksum = CRC32',
       'DELETE FROM keyless',
     ],
-    [...MYSQL, 'mariadb'],
+    [...MYSQL, 'mariadb', 'mariadb11'],
   ),
   script(
     'vectors',

@@ -179,7 +179,7 @@ export const FAULT_CHECKS: readonly Check[] = [
   },
   {
     name: 'statement format',
-    sources: [...MYSQL, 'mariadb'],
+    sources: [...MYSQL, 'mariadb', 'mariadb11'],
     run: async ({ pair }) => {
       await pair.onSource(
         'CREATE TABLE t (id INT AUTO_INCREMENT PRIMARY KEY)',

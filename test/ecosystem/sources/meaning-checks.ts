@@ -44,7 +44,7 @@ const FILL = "INSERT INTO t VALUES (0, 'a'), (0, 'å'), (0, 'z'), (1, 'b'), (1, 
 export const MEANING_CHECKS: readonly Check[] = [
   {
     name: 'meaning: a GRANT that changes the account',
-    sources: ['mariadb'],
+    sources: ['mariadb', 'mariadb11'],
     async run({ pair, database, replica }) {
       await pair.onSource(
         'CREATE TABLE t (id INT PRIMARY KEY)',

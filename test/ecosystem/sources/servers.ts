@@ -1,18 +1,16 @@
 /** The sources and the replicas of the `sources` suite, as processes that can be killed and restarted. */
 
-import { spawn, spawnSync } from 'node:child_process';
-import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { startCluster } from '../../support/cluster-process.ts';
 import { freePorts } from '../../support/free-ports.ts';
+import { startMariaDb } from '../../support/mariadb-server.ts';
 import { startMySql } from '../../support/mysql-server.ts';
 import { startServer } from '../../support/server-process.ts';
-import { install } from '../dumps/programs.ts';
 import { connect, eventually, firstRow } from './replica-pair.ts';
 
-export const SOURCES = ['mysql8', 'mysql84', 'mysql9', 'mariadb', 'shoal'] as const;
+export const SOURCES = ['mysql8', 'mysql84', 'mysql9', 'mariadb', 'mariadb11', 'shoal'] as const;
 export type SourceName = (typeof SOURCES)[number];
 
 type Environment = Readonly<Record<string, string>>;
@@ -27,6 +25,13 @@ export interface TestServer {
 }
 
 const MYSQL_VERSIONS = { mysql8: '8.0', mysql84: '8.4', mysql9: '9' } as const;
+const MARIADB_VERSIONS = { mariadb: '10.11', mariadb11: '11.8' } as const;
+const MARIADB_OPTIONS = [
+  '--server-id=3201',
+  '--log-bin=binlog',
+  '--binlog-format=ROW',
+  '--innodb-flush-log-at-trx-commit=2',
+];
 export const MYSQL_OPTIONS = [
   '--server-id=3200',
   '--log-bin=binlog',
@@ -40,8 +45,9 @@ export const MYSQL_OPTIONS = [
 
 export async function startSource(name: SourceName): Promise<TestServer> {
   if (name === 'shoal') return startShoal();
-  if (name === 'mariadb') return startMariaDb();
-  const { port, restart, stop } = await startMySql(MYSQL_OPTIONS, { version: MYSQL_VERSIONS[name] });
+  const { port, restart, stop } = await (name === 'mariadb' || name === 'mariadb11'
+    ? startMariaDb(MARIADB_VERSIONS[name], MARIADB_OPTIONS)
+    : startMySql(MYSQL_OPTIONS, { version: MYSQL_VERSIONS[name] }));
   return { port, crash: restart, stop };
 }
 
@@ -93,46 +99,4 @@ export async function untilAcceptsSource(port: number): Promise<void> {
     return (await firstRow(connection, 'SHOW MASTER STATUS'))['File'] !== undefined;
   });
   await connection.end();
-}
-
-async function startMariaDb(): Promise<TestServer> {
-  const missing =
-    install('mariadb-install-db', 'mariadb-server-core') ?? install('my_print_defaults', 'mariadb-client-core');
-  if (missing !== undefined) throw new Error(missing);
-  const folder = mkdtempSync(join(tmpdir(), 'shoal-mariadb-'));
-  const common = ['--no-defaults', `--datadir=${join(folder, 'data')}`, '--user=root', '--innodb-log-file-size=16M'];
-  const made = spawnSync('mariadb-install-db', [
-    ...common,
-    '--auth-root-authentication-method=normal',
-    '--skip-test-db',
-  ]);
-  if (made.status !== 0) throw new Error(`mariadb-install-db failed: ${made.error ?? String(made.stderr).slice(-500)}`);
-  const [port = 0] = await freePorts(1);
-  const network = [`--port=${port}`, '--bind-address=127.0.0.1', `--socket=${join(folder, 'socket')}`];
-  const log = ['--server-id=3201', '--log-bin=binlog', '--binlog-format=ROW', '--innodb-flush-log-at-trx-commit=2'];
-  const texts = ['--character-set-server=utf8mb4', '--collation-server=utf8mb4_general_ci'];
-  const launch = async () => {
-    const child = spawn('mariadbd', [...common, ...network, ...log, ...texts], { stdio: 'ignore' });
-    const exited = once(child, 'exit');
-    await eventually('MariaDB accepts connections', async () => {
-      await (await connect(port)).end();
-      return true;
-    });
-    return async (): Promise<void> => {
-      child.kill('SIGKILL');
-      await exited;
-    };
-  };
-  let kill = await launch();
-  return {
-    port,
-    crash: async () => {
-      await kill();
-      kill = await launch();
-    },
-    stop: async () => {
-      await kill();
-      rmSync(folder, { recursive: true, force: true });
-    },
-  };
 }

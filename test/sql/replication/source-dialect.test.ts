@@ -28,7 +28,9 @@ function rewritten(sql: string, { server = MYSQL, settings = {}, foldsNames = fa
     parsing: {},
     foldsNames,
     warn: assert.fail,
-  }).text.toString();
+  })
+    .map((each) => each.text)
+    .join('; ');
 }
 
 test('replicated DDL omits the foreign keys that the source server ignores, as on MyISAM tables', () => {
