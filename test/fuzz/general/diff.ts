@@ -113,6 +113,11 @@ export class Differ {
     const changes = new Changes(choices, { of: (...args) => expressions.outermost(...args) }, tables, (scope) =>
       expressions.of('condition', scope, 2),
     );
+    // MySQL refuses some unions of a literal with a column in another character set.
+    const nextQuery = (): Statement => {
+      const query = queries.next();
+      return options.collation.startsWith('utf8mb4') || !print(query.sql).includes(' UNION ') ? query : nextQuery();
+    };
     const filled = new Set<Table>();
     const overAllRows = (): Statement => {
       const table = filled.size > 0 && !choices.once(3) ? choices.of([...filled]) : undefined;
@@ -130,7 +135,7 @@ export class Differ {
     };
     for (let i = 0; i < STATEMENTS_PER_ROUND && !isOver(); i++) {
       if (i >= 30 && !choices.once(5)) {
-        await this.#compare(choices.once(3) ? overAllRows() : queries.next());
+        await this.#compare(choices.once(3) ? overAllRows() : nextQuery());
         continue;
       }
       const { sql, table } = changes.next();
