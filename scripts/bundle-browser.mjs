@@ -39,6 +39,8 @@ const SERVER_FILES = new Map([
   [join(root, 'sql', 'columnar', 'columnar-router.ts'), 'ColumnarRouter'],
   [join(root, 'sql', 'columnar', 'nodes', 'columnar-nodes.ts'), 'ColumnarNodes'],
   [join(root, 'sql', 'background', 'replica', 'mariadb-source.ts'), 'statementsForMariaDb'],
+  [join(root, 'sql', 'session', 'replication', 'source', 'source-login.ts'), 'logIn'],
+  [join(root, 'sql', 'session', 'replication', 'source', 'request-binlog.ts'), 'requestBinlog'],
 ]);
 
 const UNAVAILABLE = `import { unavailableInBrowser } from ${JSON.stringify(join(root, 'base', 'env', 'unavailable.ts'))};`;
