@@ -1,10 +1,21 @@
 /**
- * Computes statement digests like MySQL's STATEMENT_DIGEST_TEXT(). Values become placeholders, names are quoted,
+ * Computes statement digests like STATEMENT_DIGEST_TEXT() of MySQL 8.0. Values become placeholders, names are quoted,
  * keyword synonyms are unified, and lists of values are collapsed. Statements that differ only in their values have the
- * same digest. Hints are kept as written, except in the variant by which plan bindings match statements.
+ * same digest.
  */
 
 import { binaryToText } from '../engine/index.ts';
+import { isCharacterSetName } from './charset-names.ts';
+import {
+  ABSORBS_SIGN,
+  DIGEST_SPELLINGS,
+  FORMER_KEYWORDS,
+  HINT_KEYWORDS,
+  LATER_KEYWORDS,
+  PRECEDES_VALUE,
+  STATEMENT_OPENERS,
+} from './digest-words.ts';
+import { KEYWORD_FUNCTIONS } from './keywords.ts';
 import { tokenize } from './lexer.ts';
 import { unquoteName } from './quoting.ts';
 import { secretOffset } from './secret-detection.ts';
@@ -12,213 +23,211 @@ import { sourceOf } from './source.ts';
 import { DEFAULT_PARSER_MODE, type ParserMode } from './sql-mode.ts';
 import { LITERAL_TOKENS, TOKEN, type TokenList } from './tokens.ts';
 
-/** Only this much of a longer statement is read, because the rest is normally the rows of an INSERT. */
-const MAX_DIGEST_INPUT_BYTES = 16_384;
-const MAX_DIGEST_CHARACTERS = 1_024;
+/** The start of a longer statement is read first. It often fills the digest, or is followed only by rows of an INSERT. */
+const HEAD_BYTES = 16_384;
+const MAX_INPUT_BYTES = 1 << 20;
 
-const VALUE_PLACEHOLDER = '?';
-const VALUE_LIST_PLACEHOLDER = '?, ...';
+/** MySQL's max_digest_length. A token takes two bytes of it, and a name two more and its length. */
+const MAX_DIGEST_BYTES = 1_024;
+const TOKEN_BYTES = 2;
+
+const VALUE = '?';
+const VALUE_LIST = '?, ...';
 const SINGLE_VALUE_ROW = '(?)';
 const MULTI_VALUE_ROW = '(...)';
 const MORE_ROWS_SUFFIX = ' /* , ... */';
 
-/** Keywords that the server prints by another of their spellings. */
-const CANONICAL_KEYWORD_SPELLINGS = new Map(
-  [
-    'ANY SOME, BIGINT INT8, CHAR CHARACTER, COLUMNS FIELDS, CURRENT_DATE CURDATE, CURRENT_TIME CURTIME',
-    'CURRENT_TIMESTAMP NOW, DATABASE SCHEMA, DATABASES SCHEMAS, DAY SQL_TSI_DAY, DEC DECIMAL, DESCRIBE EXPLAIN',
-    'DOUBLE FLOAT8, FLOAT FLOAT4, HOUR SQL_TSI_HOUR, INT INTEGER, INT1 TINYINT, INT2 SMALLINT, INT3 MEDIUMINT, INT4 INTEGER',
-    'LOCALTIME NOW, LOCALTIMESTAMP NOW, MID SUBSTRING, MINUTE SQL_TSI_MINUTE, MONTH SQL_TSI_MONTH, QUARTER SQL_TSI_QUARTER',
-    'REGEXP RLIKE, SECOND SQL_TSI_SECOND, SESSION_USER SYSTEM_USER, STD STDDEV_POP, STDDEV STDDEV_POP, SUBSTR SUBSTRING',
-    'SQL_TSI_WEEK WEEK, SQL_TSI_YEAR YEAR, USER SYSTEM_USER, VARCHAR VARCHARACTER, VARIANCE VAR_POP, <> !=',
-  ]
-    .join(', ')
-    .split(', ')
-    .map((pair) => pair.split(' ') as [string, string]),
-);
-
-/** Function names that are keywords only if a parenthesis follows. */
-export const KEYWORD_FUNCTIONS: ReadonlySet<string> = new Set(
-  (
-    'ADDDATE BIT_AND BIT_OR BIT_XOR CAST COUNT CURDATE CURTIME DATE_ADD DATE_SUB EXTRACT GROUP_CONCAT JSON_ARRAYAGG ' +
-    'JSON_OBJECTAGG MAX MID MIN NOW POSITION SESSION_USER STD STDDEV STDDEV_POP STDDEV_SAMP SUBDATE SUBSTR SUBSTRING SUM ' +
-    'SYSDATE SYSTEM_USER TRIM VARIANCE VAR_POP VAR_SAMP'
-  ).split(' '),
-);
-
 const VALUE_TYPES: ReadonlySet<number> = new Set([...LITERAL_TOKENS, TOKEN.parameter]);
+const NUMBER_TYPES: ReadonlySet<number> = new Set([TOKEN.integer, TOKEN.decimal, TOKEN.float, TOKEN.hex, TOKEN.bit]);
 
-/** The keywords after which a minus is a subtraction, as it is after names, values and parentheses. */
-const OPERAND_WORDS = new Set(['END', 'NULL', 'TRUE', 'FALSE', 'NOW', 'CURDATE']);
+/** Matches a value, a name or another character in an optimizer hint. */
+const HINT_TOKEN =
+  /('(?:[^']|'')*'?|"(?:[^"]|"")*"?|\d+(?:\.\d+)?[KMG]?(?![\w$]))|(`(?:[^`]|``)*`|[\w$\u0080-\uffff]+)|\S/gi;
 
 /** Returns the digest of a statement. It never throws, because invalid SQL has a digest too. */
 export function digestText(text: Uint8Array | string, mode: ParserMode = DEFAULT_PARSER_MODE): string {
-  const isLong = text.length > MAX_DIGEST_INPUT_BYTES;
-  const source = sourceOf(isLong ? text.slice(0, MAX_DIGEST_INPUT_BYTES) : text);
-  const tokens = tokenize(source, 0, mode);
-  const pieces = new Digest(tokens).normalizedTokens(secretOffset(tokens, mode));
-  if (isLong) pieces.length = 1 + pieces.findLastIndex((piece) => piece.endsWith(MORE_ROWS_SUFFIX));
-  const joined = pieces.join(' ').replaceAll('@ ', '@');
-  return joined.length > MAX_DIGEST_CHARACTERS ? `${joined.slice(0, MAX_DIGEST_CHARACTERS)}...` : joined;
+  if (text.length <= HEAD_BYTES) return digestOf(sourceOf(text), mode).text();
+  const head = digestOf(sourceOf(text.slice(0, HEAD_BYTES)), mode);
+  if (head.isFull) return head.text();
+  const hasClauseAfterRows = /\b(DUPLICATE\s+KEY|RETURNING)\b/i.test(sourceOf(text.slice(-HEAD_BYTES)));
+  const isComplete = text.length <= MAX_INPUT_BYTES;
+  const insert = hasClauseAfterRows && isComplete ? undefined : head.textOfInsert();
+  return insert ?? digestOf(sourceOf(text.slice(0, MAX_INPUT_BYTES)), mode).text();
 }
 
-/**
- * Returns the text by which a plan binding matches statements. It is the whole digest in lower case, without optimizer
- * hints, index hints and STRAIGHT_JOIN, and it does not depend on whether names are quoted.
- */
-export function planBindingText(text: Uint8Array | string, mode: ParserMode): string {
-  const tokens = tokenize(sourceOf(text), 0, mode);
-  const plain: TokenList = { ...tokens, types: [], starts: [], ends: [], symbols: [] };
-  for (let at = 0; at < tokens.types.length; at++) {
-    const last = lastHintToken(tokens, at, plain.symbols.at(-1) ?? '');
-    if (last !== undefined) {
-      at = last;
-      continue;
+function digestOf(source: string, mode: ParserMode): Digest {
+  const digest = new Digest();
+  let tokens = tokenize(source, 0, mode);
+  // The body of a stored program has semicolons.
+  const isCompound = /^(CREATE|ALTER)$/.test(tokens.symbols[0]!) && tokens.symbols.some(beginsProgram);
+  while (addStatement(digest, tokens, mode) && isCompound && tokens.nextStatement < source.length) {
+    tokens = tokenize(source, Math.max(tokens.nextStatement, tokens.starts[0]! + 1), mode);
+    if (tokens.types[0] !== TOKEN.end) digest.add(';');
+  }
+  return digest;
+}
+
+function beginsProgram(symbol: string): boolean {
+  return symbol === 'PROCEDURE' || symbol === 'FUNCTION' || symbol === 'TRIGGER' || symbol === 'EVENT';
+}
+
+/** Returns false if the rest of the text is left out, because the digest is full or the rest may be a secret. */
+function addStatement(digest: Digest, tokens: TokenList, mode: ParserMode): boolean {
+  const hiddenFrom = secretOffset(tokens, mode) ?? Number.POSITIVE_INFINITY;
+  const { types, starts } = tokens;
+  for (let at = 0; at < types.length && types[at] !== TOKEN.end && !digest.isFull; at++) {
+    if (starts[at]! >= hiddenFrom) {
+      digest.add(VALUE);
+      return false;
     }
-    const symbol = tokens.types[at] === TOKEN.word ? '' : tokens.symbols[at]!;
-    plain.types.push(tokens.types[at]!);
-    plain.starts.push(tokens.starts[at]!);
-    plain.ends.push(tokens.ends[at]!);
-    plain.symbols.push(symbol === 'STRAIGHT_JOIN' ? 'JOIN' : symbol);
+    addToken(digest, tokens, at);
   }
-  return new Digest(plain).normalizedTokens().join(' ').toLowerCase();
+  return !digest.isFull && !Number.isFinite(hiddenFrom);
 }
 
-/** The keywords after which STRAIGHT_JOIN is an option of SELECT instead of a join. */
-const BEFORE_SELECT_OPTION = /^(SELECT|ALL|DISTINCT|DISTINCTROW|HIGH_PRIORITY|SQL_\w+)$/;
-
-/**
- * If a hint starts at token `at`, returns the index of its last token. INNER and CROSS count as hints, so that any inner
- * join matches a STRAIGHT_JOIN. `before` is the symbol of the previous token that is not part of a hint.
- */
-function lastHintToken({ types, symbols }: TokenList, at: number, before: string): number | undefined {
-  const symbol = symbols[at]!;
-  if (types[at] === TOKEN.hint || symbol === 'INNER' || symbol === 'CROSS') return at;
-  if (symbol === 'STRAIGHT_JOIN') {
-    return BEFORE_SELECT_OPTION.test(before) || BEFORE_SELECT_OPTION.test(symbols[at - 1] ?? '') ? at : undefined;
-  }
-  const isIndexHint = /^(USE|FORCE|IGNORE)$/.test(symbol) && /^(INDEX|KEY)$/.test(symbols[at + 1] ?? '');
-  return isIndexHint ? Math.max(at, symbols.indexOf(')', at)) : undefined;
+function textOf({ source, starts, ends }: TokenList, at: number): string {
+  return binaryToText(source.slice(starts[at], ends[at]));
 }
 
+function addToken(digest: Digest, tokens: TokenList, at: number): void {
+  const type = tokens.types[at]!;
+  const symbol = tokens.symbols[at]!;
+  if (NUMBER_TYPES.has(type)) digest.addNumber();
+  else if (VALUE_TYPES.has(type)) digest.addValue();
+  else if (symbol === 'NULL' && digest.expectsValue()) digest.addValue();
+  else if (symbol === '@@') for (const character of symbol) digest.add(character);
+  else if (type === TOKEN.word) addWord(digest, tokens, at);
+  else if (symbol !== '') digest.add(DIGEST_SPELLINGS.get(symbol) ?? symbol);
+  else if (type === TOKEN.quotedIdentifier) digest.addName(unquoteName(textOf(tokens, at)));
+  else if (type === TOKEN.userVariable) addVariable(digest, textOf(tokens, at).slice(1));
+  else if (type === TOKEN.hint) addHints(digest, textOf(tokens, at).slice('/*+'.length, -'*/'.length));
+  // An unterminated string or comment is a value too.
+  else if (textOf(tokens, at).length > 1) digest.addValue();
+  else digest.add(textOf(tokens, at));
+}
+
+function addWord(digest: Digest, tokens: TokenList, at: number): void {
+  const text = textOf(tokens, at);
+  const word = text.toUpperCase();
+  if (isKeyword(tokens, at, word)) digest.add(DIGEST_SPELLINGS.get(word) ?? word);
+  else if (text.startsWith('_') && isCharacterSetName(text.slice(1)) && tokens.symbols[at - 1] !== '.')
+    digest.add('(_charset)');
+  else digest.addName(text);
+}
+
+function isKeyword({ symbols, source, ends }: TokenList, at: number, word: string): boolean {
+  if (symbols[at - 1] === '.' && symbols[at - 3] !== '@@') return false;
+  if (source[ends[at]!] === '.' && symbols[at - 1] !== '@@') return false;
+  if (symbols[at + 1] === '(' && (KEYWORD_FUNCTIONS.has(word) || word === 'ST_COLLECT')) return true;
+  if (FORMER_KEYWORDS.has(word)) return true;
+  if (symbols[at] === '') return false;
+  return !LATER_KEYWORDS.has(word) || (at < 3 && symbols.slice(0, at).every((each) => STATEMENT_OPENERS.has(each)));
+}
+
+function addVariable(digest: Digest, name: string): void {
+  digest.add('@');
+  if (name.startsWith('`')) digest.addName(unquoteName(name));
+  else digest.addValue();
+}
+
+function addHints(digest: Digest, hints: string): void {
+  if (hints.trim() === '') return;
+  digest.add('/*+');
+  for (const { 0: token, 1: value, 2: name, index } of hints.matchAll(HINT_TOKEN)) {
+    if (digest.isFull) return;
+    if (value !== undefined) digest.addValue();
+    else if (token === '@' && /[\w`]/.test(hints[index - 1] ?? '')) digest.addBlockSeparator();
+    else if (name === undefined || HINT_KEYWORDS.has(name.toUpperCase())) digest.add(token.toUpperCase());
+    else digest.addName(name.startsWith('`') ? unquoteName(name) : name);
+  }
+  digest.add('*/');
+}
+
+/** The tokens of a digest. Each new one may be merged with those before it. */
 class Digest {
-  readonly #tokens: TokenList;
-  readonly #outputTokens: string[] = [];
-  #parenthesisDepth = 0;
-  /** The parenthesis depth of the current GROUP BY or ORDER BY, in which a number is a column position. */
-  #groupOrOrderByDepth = -1;
+  /** A token did not fit, so all further ones are dropped. */
+  isFull = false;
+  readonly #tokens: string[] = [];
+  /** The bytes that the digest has up to and including each token. */
+  readonly #sizes: number[] = [];
 
-  constructor(tokens: TokenList) {
-    this.#tokens = tokens;
+  text(tokens: readonly string[] = this.#tokens): string {
+    return tokens
+      .map((token) => (token.endsWith('@') ? token : `${token} `))
+      .join('')
+      .trimEnd();
   }
 
-  /** One placeholder replaces the text from the offset `hiddenFrom` on. */
-  normalizedTokens(hiddenFrom = Number.POSITIVE_INFINITY): string[] {
-    const { types, starts } = this.#tokens;
-    for (let at = 0; at < types.length && types[at] !== TOKEN.end; at++) {
-      if (starts[at]! >= hiddenFrom) return [...this.#outputTokens, VALUE_PLACEHOLDER];
-      this.#appendToken(at, types[at]!);
+  /** If the statement is an INSERT that was cut among its rows, returns its text as if only rows followed. */
+  textOfInsert(): string | undefined {
+    const last = this.#tokens.findLastIndex((token) => token.endsWith(MORE_ROWS_SUFFIX));
+    const isInsert = this.#tokens[0] === 'INSERT' || this.#tokens[0] === 'REPLACE';
+    const isAmongRows = /^VALUES?$/.test(this.#tokens[last - 1] ?? '') && !this.#tokens.includes('DUPLICATE', last);
+    return isInsert && isAmongRows ? this.text(this.#tokens.slice(0, last + 1)) : undefined;
+  }
+
+  /** Adds a keyword or an operator. */
+  add(token: string): void {
+    const last = this.#tokens.at(-1);
+    if (token === ')' && this.#tokens.at(-2) === '(' && (last === VALUE || last === VALUE_LIST))
+      this.#addRow(last === VALUE ? SINGLE_VALUE_ROW : MULTI_VALUE_ROW);
+    else this.#replaceLast(0, token);
+  }
+
+  addName(name: string): void {
+    this.#replaceLast(0, `\`${name}\``, 2 * TOKEN_BYTES + Buffer.byteLength(name));
+  }
+
+  /** Adds the `@` between a table and its query block in a hint, which has no space before it. */
+  addBlockSeparator(): void {
+    const bytes = this.#sizes.at(-1)! - (this.#sizes.at(-2) ?? 0);
+    this.#replaceLast(1, `${this.#tokens.at(-1)}@`, bytes + TOKEN_BYTES);
+  }
+
+  addNumber(): void {
+    const tokens = this.#tokens;
+    while (!this.isFull && (tokens.at(-1) === '-' || tokens.at(-1) === '+') && ABSORBS_SIGN.has(tokens.at(-2) ?? ''))
+      this.#removeLast(1);
+    this.addValue();
+  }
+
+  addValue(): void {
+    const before = this.#tokens.at(-2);
+    if (this.#tokens.at(-1) === ',' && (before === VALUE || before === VALUE_LIST)) this.#replaceLast(2, VALUE_LIST);
+    else this.#replaceLast(0, VALUE);
+  }
+
+  /** NOT and BINARY are operators only where a value could stand. */
+  expectsValue(): boolean {
+    return (
+      PRECEDES_VALUE.has(this.#tokens.findLast((token) => token !== 'NOT' && token !== 'BINARY') ?? '') ||
+      this.#tokens.at(-1) === '*/'
+    );
+  }
+
+  /** Replaces the opening parenthesis and the values. Rows of the same kind are merged. */
+  #addRow(row: string): void {
+    const [before, last] = [this.#tokens.at(-4), this.#tokens.at(-3)];
+    if (last === ',' && (before === row || before === row + MORE_ROWS_SUFFIX))
+      this.#replaceLast(4, row + MORE_ROWS_SUFFIX);
+    else if (last === 'IN') this.#replaceLast(3, `IN ${MULTI_VALUE_ROW}`);
+    else this.#replaceLast(2, row);
+  }
+
+  #replaceLast(count: number, token: string, bytes = TOKEN_BYTES): void {
+    if (this.isFull) return;
+    this.#removeLast(count);
+    const size = (this.#sizes.at(-1) ?? 0) + bytes;
+    this.isFull = size > MAX_DIGEST_BYTES;
+    if (this.isFull) return;
+    this.#tokens.push(token);
+    this.#sizes.push(size);
+  }
+
+  #removeLast(count: number): void {
+    for (let left = count; left > 0; left--) {
+      this.#tokens.pop();
+      this.#sizes.pop();
     }
-    return this.#outputTokens;
   }
-
-  #textOf(at: number): string {
-    return binaryToText(this.#tokens.source.slice(this.#tokens.starts[at], this.#tokens.ends[at]));
-  }
-
-  #appendToken(at: number, type: number): void {
-    const pieces = this.#outputTokens;
-    const symbol = this.#tokens.symbols[at]!;
-    // An unterminated string is a value too.
-    if (VALUE_TYPES.has(type) || (type === TOKEN.invalid && /^\w*['"]/.test(this.#textOf(at)))) {
-      if (type === TOKEN.integer && this.#isOrdinal(at)) pieces.push(this.#textOf(at));
-      else this.#appendPlaceholder();
-    } else if (type === TOKEN.quotedIdentifier) pieces.push(backtickQuoted(this.#textOf(at)));
-    else if (type === TOKEN.userVariable) this.#appendVariable(this.#textOf(at));
-    else if (symbol === '(') this.#openParenthesis();
-    else if (symbol === ')') this.#closeParenthesis();
-    else if (symbol === 'NULL' && pieces.at(-1) !== 'IS' && pieces.at(-1) !== 'NOT') this.#appendPlaceholder();
-    else if (symbol !== '') this.#appendKeyword(symbol);
-    else pieces.push(type === TOKEN.word ? this.#identifierText(at) : this.#textOf(at));
-  }
-
-  #appendKeyword(symbol: string): void {
-    this.#outputTokens.push(CANONICAL_KEYWORD_SPELLINGS.get(symbol) ?? symbol);
-    if (symbol === 'BY') this.#groupOrOrderByDepth = this.#parenthesisDepth;
-    else if (this.#parenthesisDepth === this.#groupOrOrderByDepth && endsOrderList(symbol))
-      this.#groupOrOrderByDepth = -1;
-  }
-
-  #identifierText(at: number): string {
-    const text = this.#textOf(at);
-    const upper = text.toUpperCase();
-    if (KEYWORD_FUNCTIONS.has(upper) && this.#tokens.symbols[at + 1] === '(')
-      return CANONICAL_KEYWORD_SPELLINGS.get(upper) ?? upper;
-    const isIntroducer = text.startsWith('_') && this.#tokens.types[at + 1] === TOKEN.string;
-    return isIntroducer ? '(_charset)' : `\`${text}\``;
-  }
-
-  /** Adds a user variable. `text` includes the @. */
-  #appendVariable(text: string): void {
-    this.#outputTokens.push('@');
-    if (text[1] === '`') this.#outputTokens.push(backtickQuoted(text.slice(1)));
-    else this.#appendPlaceholder();
-  }
-
-  #isOrdinal(at: number): boolean {
-    if (this.#parenthesisDepth !== this.#groupOrOrderByDepth) return false;
-    const before = this.#outputTokens.at(-1);
-    const { types, symbols } = this.#tokens;
-    const next = symbols[at + 1]!;
-    const ends = next === ',' || next === ')' || types[at + 1] === TOKEN.end || /^[A-Z]/.test(next);
-    return ends && (before === 'BY' || before === ',');
-  }
-
-  /** Adds a placeholder for a value. It absorbs a preceding sign and merges with preceding values. */
-  #appendPlaceholder(): void {
-    const pieces = this.#outputTokens;
-    const sign = pieces.at(-1);
-    if ((sign === '-' || sign === '+') && !isOperand(pieces.at(-2))) pieces.pop();
-    const before = pieces.at(-2);
-    if (pieces.at(-1) === ',' && (before === VALUE_PLACEHOLDER || before === VALUE_LIST_PLACEHOLDER)) {
-      pieces.pop();
-      pieces[pieces.length - 1] = VALUE_LIST_PLACEHOLDER;
-    } else pieces.push(VALUE_PLACEHOLDER);
-  }
-
-  #openParenthesis(): void {
-    this.#outputTokens.push('(');
-    this.#parenthesisDepth++;
-  }
-
-  /** Handles a closing parenthesis. A row of only values is collapsed, and merged with equal rows before it. */
-  #closeParenthesis(): void {
-    const pieces = this.#outputTokens;
-    if (this.#parenthesisDepth === this.#groupOrOrderByDepth) this.#groupOrOrderByDepth = -1;
-    this.#parenthesisDepth--;
-    const last = pieces.at(-1);
-    if (pieces.at(-2) !== '(' || (last !== VALUE_PLACEHOLDER && last !== VALUE_LIST_PLACEHOLDER)) {
-      pieces.push(')');
-      return;
-    }
-    pieces.length -= 2;
-    const row = last === VALUE_PLACEHOLDER && pieces.at(-1) !== 'IN' ? SINGLE_VALUE_ROW : MULTI_VALUE_ROW;
-    const before = pieces.at(-2);
-    if (pieces.at(-1) === ',' && (before === row || before === row + MORE_ROWS_SUFFIX)) {
-      pieces.pop();
-      pieces[pieces.length - 1] = row + MORE_ROWS_SUFFIX;
-    } else pieces.push(row);
-  }
-}
-
-function endsOrderList(symbol: string): boolean {
-  return symbol !== 'ASC' && symbol !== 'DESC' && /^[A-Z]/.test(symbol);
-}
-
-function isOperand(piece: string | undefined): boolean {
-  return piece !== undefined && (/[`?)/]$|\.\.\.$/.test(piece) || OPERAND_WORDS.has(piece)) && piece !== '/';
-}
-
-function backtickQuoted(name: string): string {
-  return `\`${unquoteName(name)}\``;
 }

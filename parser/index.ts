@@ -6,10 +6,10 @@ export type * from './ast-ddl.ts';
 export type * from './ast-program.ts';
 export type * from './ast-utility.ts';
 export { DdlTextEditor } from './definition-editor.ts';
-export { digestText, KEYWORD_FUNCTIONS, planBindingText } from './digest.ts';
+export { digestText } from './digest.ts';
 export { STREAM_END_MARKER } from './dml-parser.ts';
 export { flashbackTarget } from './flashback-target.ts';
-export { NONRESERVED_WORDS, RESERVED_WORDS } from './keywords.ts';
+export { KEYWORD_FUNCTIONS, NONRESERVED_WORDS, RESERVED_WORDS } from './keywords.ts';
 export { SqlListEditor } from './list-editor.ts';
 export { isLeafKind, isLiteral, isLiteralKind } from './literals.ts';
 export { withLowerCaseTableNames } from './lower-case-names.ts';
@@ -48,11 +48,19 @@ export {
   unquoteName,
 } from './quoting.ts';
 export { withNewlyReservedNamesQuoted } from './rewriting-parser.ts';
-export { holdsSecret, textForLogs, textForProcessList, textForSamples, withoutForeignQuote } from './secret-text.ts';
+export {
+  holdsSecret,
+  textForLogs,
+  textForProcessList,
+  textForSamples,
+  withoutForeignQuote,
+  withPlaceholdersForSecrets,
+} from './secret-text.ts';
 export { type ScriptItem, ScriptSplitter, type SplitOptions, splitScript } from './split-script.ts';
-export { DEFAULT_PARSER_MODE, type ParserMode } from './sql-mode.ts';
+export { DEFAULT_PARSER_MODE, type ParserMode, parserModeText } from './sql-mode.ts';
 export type * from './statement.ts';
 export { allTokensOf, statementSource, withoutVersionedComments, withResolvedComments } from './statement-source.ts';
+export { formerDigestText, planBindingText } from './stored-digest.ts';
 export { nestingTooDeep } from './syntax-error.ts';
 export { plainColumn, plainQuery, plainSelect, plainSelectItem, queryOf } from './synthetic-query.ts';
 export { TOKEN, type TokenList } from './tokens.ts';

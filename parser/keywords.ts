@@ -883,3 +883,12 @@ export const EXTENSION_WORDS = [
 
 export type Keyword =
   (typeof RESERVED_WORDS)[number] | (typeof NONRESERVED_WORDS)[number] | (typeof EXTENSION_WORDS)[number];
+
+/** Function names that are keywords only if a parenthesis follows. */
+export const KEYWORD_FUNCTIONS: ReadonlySet<string> = new Set(
+  (
+    'ADDDATE BIT_AND BIT_OR BIT_XOR CAST COUNT CURDATE CURTIME DATE_ADD DATE_SUB EXTRACT GROUP_CONCAT JSON_ARRAYAGG ' +
+    'JSON_OBJECTAGG MAX MID MIN NOW POSITION SESSION_USER STD STDDEV STDDEV_POP STDDEV_SAMP SUBDATE SUBSTR SUBSTRING SUM ' +
+    'SYSDATE SYSTEM_USER TRIM VARIANCE VAR_POP VAR_SAMP'
+  ).split(' '),
+);

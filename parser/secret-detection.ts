@@ -48,6 +48,11 @@ export function hasSecretWord(text: string): boolean {
   return SECRET_WORDS.test(text);
 }
 
+/** Returns whether a name would make its statement count as one that holds a secret. */
+export function isSecretName(name: string): boolean {
+  return SECRET_WORDS.test(`${name}=`) || name.split('_').some(resemblesPassword);
+}
+
 function textOf({ source, starts, ends }: TokenList, at: number): string {
   return source.slice(starts[at], ends[at]);
 }

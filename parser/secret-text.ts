@@ -1,11 +1,12 @@
 /**
  * Redacts secrets from SQL text for logs. If a statement mentions passwords or keys, its keywords and account names are
  * kept, every other value becomes `<secret>` as in MySQL, and its comments are dropped. So is all text from a syntax
- * error on.
+ * error on. A query that only selects a column with such a name is left as it is (`secret-names.ts`).
  */
 
 import { binaryToText } from '../engine/index.ts';
 import { hasSecretWord, secretOffset, statementTokens } from './secret-detection.ts';
+import { useOfSecretNames } from './secret-names.ts';
 import { sourceOf } from './source.ts';
 import { DEFAULT_PARSER_MODE, type ParserMode } from './sql-mode.ts';
 import { LITERAL_TOKENS, TOKEN, type TokenList } from './tokens.ts';
@@ -32,14 +33,24 @@ export function textForProcessList(text: string, mode: ParserMode): string {
   return withoutSecrets(redacted(text, mode, false) ?? text);
 }
 
-/** Returns the text with the credentials of URLs masked, or null if it may hold another password or a key. */
+/**
+ * Returns the text with the credentials of URLs masked, or null if it may hold another password or a key. If only a name
+ * hints at one, the statement is returned without its values.
+ */
 export function textForSamples(text: string, mode: ParserMode = DEFAULT_PARSER_MODE): string | null {
-  return redacted(text, mode, false) === undefined ? withoutSecrets(text) : null;
+  const shown = redacted(text, mode, false);
+  if (shown === undefined) return withoutSecrets(text);
+  return useOfSecretNames(sourceOf(text), mode) === undefined ? null : withoutSecrets(shown);
 }
 
 /** Returns whether the text may hold a password or a key. Its error messages then may too, because they quote values. */
-export function holdsSecret(text: string, mode?: ParserMode): boolean {
-  return textForSamples(text, mode) !== text;
+export function holdsSecret(text: string, mode: ParserMode = DEFAULT_PARSER_MODE): boolean {
+  return redacted(text, mode, false) !== undefined || withoutSecrets(text) !== text;
+}
+
+/** Replaces the values that were hidden with `?`, so that the statement can be prepared. */
+export function withPlaceholdersForSecrets(text: string): string {
+  return text.replaceAll(/(?:\b_\w+ ?|\b(?:DATE|TIME|TIMESTAMP) ?)?<secret>(?: <secret>)*/gi, ' ?');
 }
 
 /** Returns undefined if no statement of the text holds a secret. */
@@ -47,24 +58,36 @@ function redacted(text: string, mode: ParserMode, hasCommonWord: boolean): strin
   const all = [...statementTokens(sourceOf(text), mode)];
   const isKnown = hasCommonWord || hasSecretWord(text);
   if (!isKnown && all.every((tokens) => secretOffset(tokens, mode) === undefined)) return undefined;
+  const names = useOfSecretNames(sourceOf(text), mode);
+  if (names === 'selected' && !hasCommonWord) return undefined;
   const statements: string[] = [];
   for (const tokens of all) {
     const offset = secretOffset(tokens, mode, true) ?? Number.POSITIVE_INFINITY;
-    statements.push(redactLiterals(tokens, offset));
+    statements.push(redactLiterals(tokens, offset, names !== undefined));
     // A semicolon after the error may be part of the secret.
     if (Number.isFinite(offset)) break;
   }
   return statements.join('; ');
 }
 
-function redactLiterals(tokens: TokenList, hiddenFrom: number): string {
+/** Under ANSI_QUOTES, a name in double quotes may be meant as a string. It is hidden too, unless `keepsNames` is set. */
+function redactLiterals(tokens: TokenList, hiddenFrom: number, keepsNames: boolean): string {
   const pieces: string[] = [];
+  const rowsAt = tokens.symbols.indexOf('VALUES');
   for (let at = 0; at < tokens.types.length && tokens.types[at] !== TOKEN.end; at++) {
     if (at > 0 && tokens.starts[at]! > tokens.ends[at - 1]!) pieces.push(' ');
     if (tokens.starts[at]! >= hiddenFrom) return pieces.join('') + SECRET;
-    pieces.push(shouldRedactToken(tokens, at) ? SECRET : textOf(tokens, at));
+    const isKept =
+      keepsNames && tokens.types[at] === TOKEN.quotedIdentifier && !isAssignedOrCompared(tokens, at, rowsAt);
+    pieces.push(!isKept && shouldRedactToken(tokens, at) ? SECRET : textOf(tokens, at));
   }
   return pieces.join('');
+}
+
+/** Returns whether an unqualified name stands where a value is likely: after `=`, or in the rows of an INSERT. */
+function isAssignedOrCompared({ symbols }: TokenList, at: number, rowsAt: number): boolean {
+  const isInRows = rowsAt >= 0 && at > rowsAt && symbols[at + 1] !== '=';
+  return symbols[at + 1] !== '.' && symbols[at - 1] !== '.' && (symbols[at - 1] === '=' || isInRows);
 }
 
 function textOf({ source, starts, ends }: TokenList, at: number): string {

@@ -29,3 +29,19 @@ export const DEFAULT_PARSER_MODE: ParserMode = {
 export const DEFAULT_VERSION_ID = 80_044;
 /** No server runs a comment with a higher version. */
 export const MAX_VERSION_ID = 80_499;
+
+/** The names of the flags in sql_mode. */
+const PARSER_MODE_NAMES = {
+  ansiQuotes: 'ANSI_QUOTES',
+  pipesAsConcat: 'PIPES_AS_CONCAT',
+  noBackslashEscapes: 'NO_BACKSLASH_ESCAPES',
+  highNotPrecedence: 'HIGH_NOT_PRECEDENCE',
+  ignoreSpace: 'IGNORE_SPACE',
+  realAsFloat: 'REAL_AS_FLOAT',
+} as const;
+
+/** Returns the value of sql_mode that has only the flags of `mode`. */
+export function parserModeText(mode: ParserMode): string {
+  const flags = Object.keys(PARSER_MODE_NAMES) as (keyof typeof PARSER_MODE_NAMES)[];
+  return flags.flatMap((flag) => (mode[flag] ? PARSER_MODE_NAMES[flag] : [])).join(',');
+}

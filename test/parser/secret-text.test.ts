@@ -42,6 +42,20 @@ const WITH_SECRET = [
   "SELECT AES_ENCRYPT(a, hunter')",
   "SELECT AES_ENCRIPT('a', 'hunter')",
   "UPDATE users SET pasword = 'hunter'",
+  "SELECT password FROM users WHERE password = 'hunter'",
+  "SELECT id FROM users WHERE 'hunter' IN (SELECT password FROM users)",
+  "SELECT password AS p FROM users HAVING p = 'hunter'",
+  "SELECT * FROM (SELECT password FROM users) AS u (p) WHERE p = 'hunter'",
+  "SELECT password FROM users UNION SELECT 'hunter'",
+  "SELECT 'hunter' AS password FROM users",
+  "SELECT 'hunter' password, password = 'hunter' FROM users",
+  "SELECT password FROM users JOIN (SELECT 'hunter' AS password) AS given USING (password)",
+  "SELECT password, AES_DECRYPT(a, 'hunter') FROM users",
+  'SELECT password FROM users /* the password is hunter */',
+  "SELECT password FROM users; SET PASSWORD = 'hunter'",
+  "SELECT password FROM users WHERE url = 'mysql://user:hunter@host/d'",
+  "INSERT INTO users (id, password_hint) VALUES (1, 'hunter')",
+  "UPDATE settings SET value = 'hunter' WHERE name = 'password'",
   "INSERT INTO users (password) VALUES ('it's hunter')",
   `PREPARE s FROM "CREATE USER u IDENTIFED BY 'hunter'"`,
   "CREATE TABLE t (a INT) CONNECTION = 'mysql://user:hunter@host/d/t'",
@@ -92,4 +106,22 @@ test('statements without a secret are shown as they are, valid or not', () => {
     '/* nothing */;',
   ])
     assert.deepEqual([textForLogs(sql), textForSamples(sql)], [sql, sql]);
+});
+
+test('a column that is named like a password hides no sample, only the values that may be its own', () => {
+  for (const sql of [
+    'SELECT id, password FROM users WHERE id = 1',
+    "SELECT DISTINCT `u`.`password` AS `u_password`, password_hint FROM users AS u WHERE email = 'a' LIMIT 1",
+  ]) {
+    assert.deepEqual([textForLogs(sql), textForSamples(sql), holdsSecret(sql)], [sql, sql, false]);
+  }
+  assert.equal(
+    textForSamples("UPDATE u SET password = 'x' WHERE id = 1"),
+    'UPDATE u SET password = <secret> WHERE id = <secret>',
+  );
+  const prepared = 'INSERT INTO users (id, password) VALUES (?, ?)';
+  assert.deepEqual([textForSamples(prepared), holdsSecret(prepared)], [prepared, true]);
+  const ansi = { ...DEFAULT_PARSER_MODE, ansiQuotes: true };
+  assert.equal(textForSamples('UPDATE "u" SET "password" = "x"', ansi), 'UPDATE "u" SET "password" = <secret>');
+  assert.equal(textForSamples("CREATE USER u IDENTIFIED BY 'x'"), null);
 });

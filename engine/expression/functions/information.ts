@@ -271,7 +271,8 @@ export const informationFunctions: readonly FunctionDefinition[] = [
     traits: DEPENDS_ON_SETTINGS,
     result: ({ options }) => withNullable(stringType(64, options.collationConnection), true),
     evaluate: (context, statement) => {
-      const shown = context.session.statementDigestText?.(statement);
+      // Without its final semicolon, the statement has the digest under which it was executed.
+      const shown = context.session.statementDigestText?.(statement).replace(/ ;$/, '');
       return shown === undefined ? null : Buffer.from(context.digest('sha256', Buffer.from(shown))).toString('hex');
     },
   }),

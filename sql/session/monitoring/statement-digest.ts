@@ -16,5 +16,6 @@ export function statementDigestText(text: string): string {
   } catch (error) {
     throw error instanceof SqlError ? sqlErrors.digestOfNoStatement(error.message) : error;
   }
-  return digestText(text);
+  // Unlike a statement that is executed, this one keeps its final semicolon in MySQL.
+  return /;\s*$/.test(text) ? `${digestText(text)} ;` : digestText(text);
 }

@@ -31,6 +31,8 @@ export interface QueryLimitedProcess {
   /** Returns the text with secrets removed. */
   statementText(): string;
   statementDigest(): string;
+  /** Also recognizes the digests in the watches that versions before 0.20.0 stored. */
+  hasDigest(digest: string): boolean;
   /** Charges the statement to another share from now on. */
   moveTo(share: ResourceGroupRuntime): void;
   stopRunaway(): void;
@@ -154,7 +156,7 @@ export class ResourceControl {
       (watch) =>
         watch.group === groupKey(group.name) &&
         (watch.endsMs === undefined || watch.endsMs > nowMs) &&
-        watch.text === (watch.watch === 'EXACT' ? process.statementText() : process.statementDigest()),
+        (watch.watch === 'EXACT' ? watch.text === process.statementText() : process.hasDigest(watch.text)),
     );
     if (found === undefined) return;
     this.#recordRunaway(group, process, 'watch', found.action);

@@ -6,7 +6,7 @@
 import { createHash } from 'node:crypto';
 import { isKilled, type ValueOrPromise } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
-import { digestText } from '../../../parser/index.ts';
+import { digestText, formerDigestText } from '../../../parser/index.ts';
 import { loggedText } from '../monitoring/logs/statement-end.ts';
 import type { ResourceGroupRuntime } from '../resource-groups/group-runtime.ts';
 import { MAX_THROTTLED_MS, MAX_WAITING_STATEMENTS } from '../resource-groups/limits.ts';
@@ -24,6 +24,7 @@ export class StatementInResourceGroup implements QueryLimitedProcess {
   readonly #session: Session;
   readonly #resources: ResourceControl;
   readonly #text: Buffer;
+  #digests: readonly string[] | undefined;
   readonly groupName: string;
   share: ResourceGroupRuntime;
   /** The statement was killed as a runaway query. */
@@ -97,8 +98,16 @@ export class StatementInResourceGroup implements QueryLimitedProcess {
   }
 
   statementDigest(): string {
-    const { sqlMode } = this.#session.state;
-    return createHash('sha256').update(digestText(this.#text, sqlMode)).digest('hex');
+    return this.#hashOf(digestText);
+  }
+
+  hasDigest(digest: string): boolean {
+    this.#digests ??= [digestText, formerDigestText].map((textOf) => this.#hashOf(textOf));
+    return this.#digests.includes(digest);
+  }
+
+  #hashOf(textOf: typeof formerDigestText): string {
+    return createHash('sha256').update(textOf(this.#text, this.#session.state.sqlMode)).digest('hex');
   }
 
   moveTo(share: ResourceGroupRuntime): void {
