@@ -136,6 +136,8 @@ export const FEATURES = {
   'confirmed-binlogs': 31,
   /** Every gateway computes generated columns with revision 2 of the functions. */
   'revised-functions': 31,
+  /** Gateways send each other their statement summaries and ANALYZE jobs, and kills that have a condition. */
+  'gateway-monitoring': 31,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

@@ -98,7 +98,7 @@ export const CI = [
   script('upgrade', 4.5, 'test:upgrade', ALONE),
   script('chaos-nodes', 2.5, 'test:chaos --nodes --rounds 6 --seed 1', ALONE),
   script('chaos-cluster-short', 1.5, 'test:chaos --cluster --binlogs 2 --rounds 2 --seed 5', ALONE),
-  files('dashboard', 2, ['dashboard/browser/', ...except(['playground'])], {
+  files('dashboard', 2.5, ['dashboard/browser/', ...except(['playground'])], {
     alone: true,
     installs: true,
     env: { SHOAL_TEST_DEPLOYMENT: 'three nodes' },

@@ -22,6 +22,7 @@ export {
 } from './execution/ddl/recovery/restored-cluster.ts';
 export { showCreateTable } from './execution/ddl/show-create.ts';
 export { READS_TEMPORARY_TABLES_FLAG } from './execution/ddl/statement-job.ts';
+export { maySeeJobError } from './infoschema/job-rows.ts';
 export { decodeRecord } from './metadata/json-records.ts';
 export { accountsVersionKey, parseSchemaKey, type SchemaKey } from './metadata/meta-keys.ts';
 export { inTransaction } from './metadata/metadata-transaction.ts';
@@ -157,13 +158,14 @@ export {
 } from './schema/catalog/unlogged-definitions.ts';
 export type { CatalogDatabase } from './schema/catalog/versions/databases.ts';
 export { currentContents } from './schema/current-contents.ts';
-export { maySeeStatementSamples } from './schema/privilege/system-tables.ts';
+export { maySeeLockedObject, maySeeStatementSamples } from './schema/privilege/system-tables.ts';
 export { ScanProgress } from './schema/statistics/scan-progress.ts';
 export { hasTimeZoneDependentRules } from './schema/table/zone-dependence.ts';
 export { type SkewedPeriod, whyTimeIsUnreliable } from './session/cluster/clock-history.ts';
 export { ClockSkew } from './session/cluster/clock-skew.ts';
 export type { ClusterMembers, DetailRequest, LoadMetric, MemberReport } from './session/cluster/cluster-members.ts';
 export type { HttpPeer, HttpPeers } from './session/cluster/gateway-group.ts';
+export { type Blocker, type LockWait, lockWaits } from './session/cluster/lock-waits.ts';
 export type { ClientSession } from './session/dispatch/client-session.ts';
 export { NO_CLIENT, openInternalSession, type ResultRow, resultOf } from './session/dispatch/internal-session.ts';
 export type { SessionLayerOptions } from './session/dispatch/open-server-context.ts';
@@ -175,8 +177,9 @@ export {
   sessionStatusOf,
 } from './session/dispatch/session-status.ts';
 export { MAX_SUMMARY_SAMPLE_CHARACTERS } from './session/monitoring/limits.ts';
-export { lockText, tablesById } from './session/monitoring/locks/lock-text.ts';
+export { tablesById } from './session/monitoring/locks/lock-text.ts';
 export type { TransactionReport } from './session/monitoring/locks/transaction-reports.ts';
+export { transactionTag } from './session/monitoring/process-list.ts';
 export type { StatementSummary } from './session/monitoring/statement-summaries.ts';
 export type { BinlogDumpReader } from './session/replication/binlog-reader.ts';
 export { relayRange } from './session/replication/channels/relay-records.ts';
@@ -194,7 +197,7 @@ export {
 } from './session/replication/selection/selection.ts';
 export { renewServerUuid, serverUuid } from './session/replication/server-uuid.ts';
 export { CapturingWriter } from './session/state/capture.ts';
-export { clusterTransactions } from './session/state/cluster-transactions.ts';
+export { clusterLockReports } from './session/state/cluster-transactions.ts';
 export type { ClientTls, ServerContext } from './session/state/server-context.ts';
 export { serverVersion, versionIdOf, writesLegacyKeys } from './session/variables/announced-version.ts';
 export { localeNumber } from './session/variables/locales.ts';

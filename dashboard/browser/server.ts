@@ -125,8 +125,8 @@ export async function logOut(hasPassword: boolean): Promise<void> {
   await forgetPassword();
 }
 
-export async function kill(target: 'query' | 'connection', id: number): Promise<void> {
-  const body = new URLSearchParams({ token, target, id: String(id) });
+export async function kill(target: 'query' | 'connection', id: number, tag: string): Promise<void> {
+  const body = new URLSearchParams({ token, target, id: String(id), tag });
   await request('kill', { method: 'POST', headers: sessionHeader(), body, redirect: 'manual' });
   dataRevision.set(dataRevision.value + 1);
 }

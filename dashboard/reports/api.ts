@@ -121,6 +121,8 @@ export interface StatementText {
   readonly text: string;
   /** A statement that was cut cannot be explained. */
   readonly isCut: boolean;
+  /** The flags of sql_mode under which it was parsed. */
+  readonly sqlMode?: string | undefined;
 }
 
 export interface Digest {
@@ -186,32 +188,48 @@ export interface SlowQueries {
   readonly unreported: readonly string[];
 }
 
-export interface RunningStatement {
+/** A connection, and the statement, transaction or lock of it that is shown. */
+export interface Killable {
+  /** 0 for the server's own sessions. */
   readonly id: number;
-  readonly gateway: string;
   readonly account: string;
+  readonly statement: string | null;
+  /** `/kill` acts only while what has this tag lasts. It is null if the connection cannot be killed that way. */
+  readonly tag: string | null;
+}
+
+export interface RunningStatement extends Killable {
+  readonly gateway: string;
   readonly database: string | null;
   readonly seconds: number;
   readonly state: string | null;
-  readonly statement: string | null;
 }
 
-export interface OpenTransaction {
-  readonly connectionId: number;
-  readonly account: string;
+/** Its statement is the running one or, in an idle transaction, the latest one that could take a lock. */
+export interface OpenTransaction extends Killable {
   readonly startedMs: number;
   readonly isIdle: boolean;
-  /** The running statement or, in an idle transaction, the latest one that could take a lock, if there is one. */
-  readonly statement: string | null;
   readonly locks: number;
   readonly writes: number;
 }
 
+export interface LockHolder extends Killable {
+  readonly gateway: string;
+  /** What blocks the waiter, such as `LOCK TABLES … WRITE` or `idle transaction`. */
+  readonly cause: string;
+  readonly isIdle: boolean;
+  /** Null unless the lock ends with a transaction. */
+  readonly transaction: Pick<OpenTransaction, 'startedMs' | 'locks'> | null;
+}
+
 export interface LockWait {
-  readonly waiter: OpenTransaction;
-  /** Null if the holder has no connection, like a prepared XA transaction. */
-  readonly holder: OpenTransaction | null;
+  readonly waiter: RunningStatement;
+  /** Empty if the holder has no connection, like a prepared XA transaction. */
+  readonly holders: readonly LockHolder[];
   readonly waitedMs: number;
+  /** Such as `a row lock`. */
+  readonly kind: string;
+  /** The table, or the name of a user-level lock. */
   readonly object: string | null;
 }
 
@@ -278,6 +296,11 @@ export interface DdlJob {
   readonly name: string;
   readonly type: string;
   readonly state: string;
+  /** Null if the name is empty. */
+  readonly statement: string | null;
+  /** Null unless the job has failed. The message is also null if it may quote a secret, or a row that the visitor may not read. */
+  readonly errno: number | null;
+  readonly message: string | null;
   readonly schemaState: string;
   readonly rowsDone: number;
   /** The table's estimated number of rows. */
@@ -428,7 +451,10 @@ export interface Actions {
   readonly cancel: [{ readonly run?: string | undefined }, object];
   /** Lists the databases, the tables and routines of a database, or the columns of a table. */
   readonly schema: [{ readonly database?: string; readonly table?: string }, readonly SchemaObject[]];
-  readonly plan: [{ readonly database: string | null; readonly sql: string }, Plan];
+  readonly plan: [
+    { readonly database: string | null; readonly sql: string; readonly sqlMode?: string | undefined },
+    Plan,
+  ];
 }
 
 export const TOKEN_HEADER = 'x-shoal-token';

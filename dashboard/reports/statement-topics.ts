@@ -4,6 +4,7 @@
  */
 
 import { createHash } from 'node:crypto';
+import { parserModeText } from '../../parser/index.ts';
 import { MAX_SUMMARY_SAMPLE_CHARACTERS, type SqlLayer, type StatementSummary } from '../../sql/index.ts';
 import { type Digest, type FailedStatement, LIST_ROWS, type SlowQuery, type StatementText } from './api.ts';
 import { cutText, matchesFilter, topByEach } from './lists.ts';
@@ -46,9 +47,9 @@ function idOf({ schema, text }: StatementSummary): string {
 }
 
 /** A summary keeps the start of a statement without saying whether there was more, so a full sample counts as cut. */
-function sampleOf(sample: string | null): StatementText | null {
+function sampleOf(sample: string | null, sqlMode?: string): StatementText | null {
   if (sample === null) return null;
-  if (sample.length < MAX_SUMMARY_SAMPLE_CHARACTERS) return { text: sample, isCut: false };
+  if (sample.length < MAX_SUMMARY_SAMPLE_CHARACTERS) return { text: sample, isCut: false, sqlMode };
   return { text: `${sample.replace(/[\ud800-\udbff]$/, '')}…`, isCut: true };
 }
 
@@ -83,7 +84,7 @@ export function digestDetails(
     id,
     database: summary.schema,
     text: summary.text,
-    sample: sampleOf(summary.sample),
+    sample: sampleOf(summary.sample, parserModeText(summary.sampleMode)),
     count: summary.count,
     errors: summary.errors,
     totalMs: summary.totalMs,
@@ -108,14 +109,14 @@ export function digestDetails(
 
 export async function slowQueriesReport({ context: { logs } }: SqlLayer, filter: string): Promise<SlowQueriesReport> {
   const matching = (await logs.slow.statements())
-    .map(({ at, account, database, text, tookMs, rowsExamined, rowsSent }) => {
-      const statement = { text, isCut: false };
+    .map(({ at, account, database, text, sqlMode, tookMs, rowsExamined, rowsSent }) => {
+      const statement = { text, isCut: false, sqlMode };
       return { atMs: at / 1000, account, database: database ?? '', statement, tookMs, rowsExamined, rowsSent };
     })
     .filter(({ statement, account, database }) => matchesFilter(filter, statement.text, account, database));
   const queries = topByEach(matching, LIST_ROWS, SLOW_QUERY_MEASURES).map((query) => {
     const text = cutText(query.statement.text, MAX_SLOW_QUERY_CHARACTERS);
-    return { ...query, statement: { text, isCut: text !== query.statement.text } };
+    return { ...query, statement: { ...query.statement, text, isCut: text !== query.statement.text } };
   });
   return { queries, matching: matching.length };
 }

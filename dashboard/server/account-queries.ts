@@ -1,13 +1,15 @@
 /** The statements that the dashboard runs with the privileges of an account: plans, the schema browser and KILL. */
 
 import { HTTPException } from 'hono/http-exception';
-import { type FieldType, fieldTypes } from '../../engine/index.ts';
+import { type FieldType, fieldTypes, SqlError } from '../../engine/index.ts';
+import { withPlaceholdersForSecrets } from '../../parser/index.ts';
 import { type BoundParameter, boundText, CapturingWriter, type ClientSession, resultOf } from '../../sql/index.ts';
 import { MAX_SCHEMA_OBJECTS, type Plan, type SchemaObject } from '../reports/api.ts';
 
 const EXPLAINABLE = /^(\(|select\b|with\b|table\b|insert\b|replace\b|update\b|delete\b)/i;
 /** White space and comments, except those that MySQL executes. */
 const LEADING_COMMENT = /^(\s+|\/\*(?!!)[\s\S]*?\*\/|(--\s|#).*)/;
+const NO_SUCH_THREAD = 1094;
 const ROUTINES_SQL = `SELECT ROUTINE_NAME, LOWER(ROUTINE_TYPE) FROM information_schema.ROUTINES WHERE ROUTINE_SCHEMA = ?
   ORDER BY 1, 2`;
 
@@ -38,10 +40,16 @@ async function execute(
 }
 
 /** Returns the plan that the statement would get now, without running it. Throws SqlError or HTTPException 400. */
-export async function planOf(session: ClientSession, database: string | null, sql: string): Promise<Plan> {
-  const statement = withoutLeadingComments(sql);
+export async function planOf(
+  session: ClientSession,
+  database: string | null,
+  sql: string,
+  sqlMode?: string,
+): Promise<Plan> {
+  const statement = withPlaceholdersForSecrets(withoutLeadingComments(sql));
   if (!EXPLAINABLE.test(statement)) throw new HTTPException(400, { message: 'This kind of statement has no plan.' });
   if (database !== null && database !== '') session.useDatabase(database);
+  if (sqlMode !== undefined) await execute(session, 'SET SESSION sql_mode = ?', () => [boundText(sqlMode)]);
   let hasPlaceholders = false;
   const rows = await execute(session, `EXPLAIN FORMAT=TREE ${statement}`, (types) => {
     hasPlaceholders = types.length > 0;
@@ -69,6 +77,18 @@ export async function schemaObjects(
   return rows.slice(0, MAX_SCHEMA_OBJECTS + 1).map(([name = '', detail = '']) => ({ name, detail }));
 }
 
-export async function kill(session: ClientSession, target: 'QUERY' | 'CONNECTION', id: number): Promise<void> {
-  await resultOf(session, `KILL ${target} ${id}`);
+/** With `tag`, it kills only while the tagged statement, transaction or lock lasts, and otherwise throws HTTPException 409. */
+export async function kill(
+  session: ClientSession,
+  target: 'QUERY' | 'CONNECTION',
+  id: number,
+  tag: string | undefined,
+): Promise<void> {
+  session.session.process.killsOnlyDuring = tag;
+  try {
+    await resultOf(session, `KILL ${target} ${id}`);
+  } catch (error) {
+    if (!(error instanceof SqlError && error.errno === NO_SUCH_THREAD)) throw error;
+    throw new HTTPException(409, { message: 'Nothing was killed, because what is shown here has ended.' });
+  }
 }

@@ -19,11 +19,12 @@ import type { HttpProxies, SqlLayer } from '../../sql/index.ts';
 import { type Actions, type ApiResponses, LOGIN_REQUIRED, SESSION_HEADER, TOKEN_HEADER } from '../reports/api.ts';
 import { HISTORY_RETENTION_MS } from '../reports/samples.ts';
 import { kill, planOf, schemaObjects } from './account-queries.ts';
+import { type ActivityOfAll, loadActivityView } from './activity-view.ts';
 import { ClusterMonitor } from './cluster-monitor.ts';
 import { type ClientWithRoles, type ConsoleSession, errorText } from './console-session.ts';
 import { type ConsoleOptions, ConsoleSessions } from './console-sessions.ts';
 import { TtlCachedResult } from './shared-result.ts';
-import { jobs, loadActivityView, replication, tableSizes } from './sql-views.ts';
+import { jobs, replication, tableSizes } from './sql-views.ts';
 import { slowQueries, statements } from './statement-views.ts';
 import { VisibleData } from './visible-data.ts';
 import { addressOf, isEncrypted, processOf, type Visitor, VisitorAuthenticator } from './visitors.ts';
@@ -102,7 +103,7 @@ export class Dashboard {
   readonly #staticFiles: ReadonlyMap<string, string>;
   readonly #authenticator: VisitorAuthenticator;
   readonly #consoles: ConsoleSessions;
-  readonly #activity: TtlCachedResult<ApiResponses['activity']>;
+  readonly #activity: TtlCachedResult<ActivityOfAll>;
 
   private constructor(options: DashboardOptions, files: ReadonlyMap<string, string>) {
     this.#options = options;
@@ -184,7 +185,10 @@ export class Dashboard {
     const { env, sql, address } = this.#options;
     const monitor = new ClusterMonitor(env, sql);
     const filtered =
-      <All, Shown>(result: TtlCachedResult<All>, show: (visible: VisibleData, all: All) => Shown): Handler<Shown> =>
+      <All, Shown>(
+        result: TtlCachedResult<All>,
+        show: (visible: VisibleData, all: All) => Shown | Promise<Shown>,
+      ): Handler<Shown> =>
       async (_, visitor) => {
         const all = await result.get();
         return show(new VisibleData(sql, visitor), all);
@@ -255,9 +259,13 @@ export class Dashboard {
         );
       },
       plan: async (context, visitor) => {
-        const { database, sql } = await body(context, { database: z.string().nullable(), sql: z.string() });
+        const { database, sql, sqlMode } = await body(context, {
+          database: z.string().nullable(),
+          sql: z.string(),
+          sqlMode: z.string().optional(),
+        });
         return consoles.withSession(await this.#requireLogin(context, visitor), (session) =>
-          planOf(session, database, sql),
+          planOf(session, database, sql, sqlMode),
         );
       },
     };
@@ -281,16 +289,17 @@ export class Dashboard {
   }
 
   async #kill(context: Context, visitor: Visitor): Promise<Response> {
-    const { token, id, target } = await context.req.parseBody();
+    const { token, id, target, tag } = await context.req.parseBody();
     this.#authenticator.checkOrigin(context, token);
     if (typeof id !== 'string' || !/^\d{1,10}$/.test(id)) return context.text('The connection id is invalid.', 403);
     const isConnection = target === 'connection';
     const needsLogin = isConnection || context.req.header(SESSION_HEADER) !== undefined;
     const client = needsLogin ? await this.#requireLogin(context, visitor) : visitor;
-    await this.#consoles.withSession(client, (session) =>
-      kill(session, isConnection ? 'CONNECTION' : 'QUERY', Number(id)),
-    );
-    this.#activity.expire();
+    await this.#consoles
+      .withSession(client, (session) =>
+        kill(session, isConnection ? 'CONNECTION' : 'QUERY', Number(id), tag?.toString()),
+      )
+      .finally(() => this.#activity.expire());
     return context.redirect('/', 303);
   }
 }

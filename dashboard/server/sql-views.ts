@@ -1,24 +1,19 @@
-/** The views about tables, transactions, jobs and replication. Each covers all gateways. */
+/** The views about tables, jobs and replication. Each covers all gateways. */
 
-import { physicalMsOf, sum, type Ts } from '../../base/index.ts';
-import { clusterTransactions, lockText, type SqlLayer, type TransactionReport, tablesById } from '../../sql/index.ts';
+import { sum } from '../../base/index.ts';
+import { type SqlLayer, tablesById } from '../../sql/index.ts';
 import type * as api from '../reports/api.ts';
-import { LIST_ROWS } from '../reports/api.ts';
 import { type BinlogReadersReport, backupJobOf, type JobsReport, systemRows } from '../reports/gateway-topics.ts';
-import { cutText, topByEach } from '../reports/lists.ts';
+import { cutText } from '../reports/lists.ts';
 import { gatewayDetails } from './member-reports.ts';
 
-/** Other gateways send one more, so a statement that they have cut is marked too. */
-const MAX_STATEMENT_CHARACTERS = 1023;
-
-const RUNNING_STATEMENTS_SQL = `SELECT ID AS id, INSTANCE AS gateway, CONCAT(USER, '@', HOST) AS account, DB AS \`database\`, TIME AS seconds,
-  STATE AS state, LEFT(INFO, ${MAX_STATEMENT_CHARACTERS + 1}) AS statement FROM information_schema.CLUSTER_PROCESSLIST
-  WHERE COMMAND NOT IN ('Sleep', 'Binlog Dump', 'Binlog Dump GTID') AND ID <> 0 ORDER BY TIME DESC, ID`;
+const MAX_DDL_CHARACTERS = 4096;
 
 const DDL_JOBS_SQL = `SELECT JOB_ID AS id, CONCAT_WS('.', j.DB_NAME, NULLIF(j.TABLE_NAME, '')) AS name,
   j.DB_NAME AS \`database\`, j.TABLE_NAME AS \`table\`, JOB_TYPE AS type, STATE AS state,
   SCHEMA_STATE AS schemaState, ROW_COUNT AS rowsDone, TABLE_ID AS tableId, UNIX_TIMESTAMP(START_TIME) * 1000 AS startedMs,
-  UNIX_TIMESTAMP(END_TIME) * 1000 AS finishedMs
+  UNIX_TIMESTAMP(END_TIME) * 1000 AS finishedMs, UNIX_TIMESTAMP(CREATE_TIME) * 1000 AS createMs, QUERY AS statement,
+  ERROR_CODE AS errno, ERROR_MESSAGE AS message
   FROM information_schema.DDL_JOBS j ORDER BY END_TIME IS NULL DESC, JOB_ID DESC LIMIT 30`;
 
 const REPLICATION_CHANNELS_SQL = `SELECT CHANNEL_NAME AS name, CONCAT(HOST, ':', PORT) AS source,
@@ -41,46 +36,6 @@ export async function tableSizes({ catalog, context }: SqlLayer): Promise<readon
   });
 }
 
-function transactionOf(report: TransactionReport): api.OpenTransaction {
-  return {
-    connectionId: report.connectionId,
-    account: `${report.user}@${report.host}`,
-    startedMs: physicalMsOf(BigInt(report.id) as Ts),
-    isIdle: report.stage === null,
-    statement: report.statement ?? (report.stage === null ? report.lastStatement : null) ?? null,
-    locks: report.lockCount,
-    writes: report.writeCount,
-  };
-}
-
-export async function loadActivityView(sql: SqlLayer): Promise<api.Activity> {
-  const [running, reports] = await Promise.all([
-    systemRows<api.RunningStatement>(sql, RUNNING_STATEMENTS_SQL),
-    clusterTransactions(sql.context, false),
-  ]);
-  const byId = new Map(reports.map((report) => [report.id, transactionOf(report)]));
-  const tables = tablesById(sql.catalog.snapshot());
-  const waits = reports.flatMap((report): api.LockWait[] => {
-    const { waitsFor } = report;
-    if (waitsFor === undefined) return [];
-    // The values of the key are left out, because the PROCESS privilege does not allow reading data.
-    const lock = lockText(waitsFor, tables);
-    const object = lock === undefined ? null : `${lock.table.database}.${lock.table.info.name}`;
-    return [
-      { waiter: transactionOf(report), holder: byId.get(waitsFor.holder) ?? null, waitedMs: waitsFor.waitedMs, object },
-    ];
-  });
-  const idle = [...byId.values()].filter(({ isIdle, connectionId }) => isIdle && connectionId !== 0);
-  return {
-    running: running
-      .slice(0, LIST_ROWS)
-      .map((row) => ({ ...row, statement: row.statement && cutText(row.statement, MAX_STATEMENT_CHARACTERS) })),
-    waits: waits.sort((a, b) => b.waitedMs - a.waitedMs).slice(0, LIST_ROWS),
-    idle: topByEach(idle, LIST_ROWS, [({ startedMs }) => -startedMs, ({ locks }) => locks, ({ writes }) => writes]),
-    counts: { running: running.length, waits: waits.length, idle: idle.length },
-  };
-}
-
 async function binlogBackup({ context }: SqlLayer): Promise<api.BinlogBackup | null> {
   const status = await context.backups?.logStatus();
   if (status === undefined) return null;
@@ -100,7 +55,7 @@ async function binlogBackup({ context }: SqlLayer): Promise<api.BinlogBackup | n
   };
 }
 
-type PlacedDdlJob = api.DdlJob & { readonly database: string; readonly table: string };
+type PlacedDdlJob = api.DdlJob & { readonly database: string; readonly table: string; readonly createMs: number };
 
 export interface JobsOfAll extends api.Jobs {
   readonly ddl: readonly PlacedDdlJob[];
@@ -118,7 +73,11 @@ export async function jobs(sql: SqlLayer): Promise<JobsOfAll> {
   const backups = [...known.map(backupJobOf), ...unshared];
   const columnar = reports.flatMap(([gateway, report]) => report.columnar.map((job) => ({ ...job, gateway })));
   return {
-    ddl: ddl.map(({ tableId, ...job }) => ({ ...job, rows: sql.catalog.statistics.rows(tableId) ?? null })),
+    ddl: ddl.map(({ tableId, ...job }) => ({
+      ...job,
+      statement: job.statement && cutText(job.statement, MAX_DDL_CHARACTERS),
+      rows: sql.catalog.statistics.rows(tableId) ?? null,
+    })),
     backups: backups.sort((a, b) => b.startedMs - a.startedMs),
     binlogBackup: await binlogBackup(sql),
     columnar: columnar.sort((a, b) => a.name.localeCompare(b.name) || a.gateway.localeCompare(b.gateway)),

@@ -6,10 +6,18 @@
 import { HTTPException } from 'hono/http-exception';
 import { SqlError } from '../../engine/index.ts';
 import { parse } from '../../parser/index.ts';
-import { maySeeStatementSamples, type SqlLayer, type StatementAccess, tablesById } from '../../sql/index.ts';
+import {
+  maySeeJobError,
+  maySeeLockedObject,
+  maySeeStatementSamples,
+  type SqlLayer,
+  type StatementAccess,
+  tablesById,
+} from '../../sql/index.ts';
 import type * as api from '../reports/api.ts';
 import { LARGEST_TABLES } from '../reports/api.ts';
 import { topByEach } from '../reports/lists.ts';
+import type { ActivityOfAll } from './activity-view.ts';
 import type { HeatAccess } from './heat-map.ts';
 import type { JobsOfAll } from './sql-views.ts';
 import type { Client } from './visitors.ts';
@@ -51,30 +59,35 @@ export class VisibleData implements HeatAccess {
   }
 
   /** PROCESS shows the statements that are running, but not those that have finished. */
-  activity({ running, waits, idle, counts }: api.Activity): api.Activity {
+  activity({ running, waits, idle, counts }: ActivityOfAll): api.Activity {
     const seesFinished = this.readsTable('performance_schema', 'events_statements_history');
-    const shown = (transaction: api.OpenTransaction): api.OpenTransaction =>
-      transaction.isIdle && !seesFinished ? { ...transaction, statement: null } : transaction;
+    const shown = <T extends api.OpenTransaction | api.LockHolder>(session: T): T =>
+      session.isIdle && !seesFinished ? { ...session, statement: null } : session;
     return {
       running,
       counts,
-      waits: waits.map(({ waiter, holder, waitedMs, object }) => ({
-        waiter: shown(waiter),
-        holder: holder && shown(holder),
-        waitedMs,
-        object: object !== null && this.#seesName(object) ? object : null,
+      waits: waits.map(({ schema, name, ...wait }) => ({
+        ...wait,
+        holders: wait.holders.map(shown),
+        object: maySeeLockedObject(this.#access, { schema, name }) ? wait.object : null,
       })),
       idle: idle.map(shown),
     };
   }
 
-  jobs({ ddl, backups, binlogBackup, columnar }: JobsOfAll): api.Jobs {
+  async #ddlJob({ database, table, createMs, ...job }: JobsOfAll['ddl'][number]): Promise<api.DdlJob> {
+    const isSeen = table === '' ? this.#access.seesDatabase(database) : this.seesTable(database, table);
+    if (!isSeen) return { ...job, name: '', rows: null, statement: null, message: null };
+    const seesError =
+      job.message !== null &&
+      (await maySeeJobError(this.#access, this.#sql.context.storage, { database, table, createMs }));
+    return seesError ? job : { ...job, message: null };
+  }
+
+  async jobs({ ddl, backups, binlogBackup, columnar }: JobsOfAll): Promise<api.Jobs> {
     const hidden = this.#mayRun('SHOW BACKUPS') ? {} : { target: '', message: '' };
     return {
-      ddl: ddl.map(({ database, table, ...job }) => {
-        const isSeen = table === '' ? this.#access.seesDatabase(database) : this.seesTable(database, table);
-        return isSeen ? job : { ...job, name: '', rows: null };
-      }),
+      ddl: await Promise.all(ddl.map((job) => this.#ddlJob(job))),
       backups: backups.map((job) => ({ ...job, ...hidden })),
       binlogBackup: binlogBackup && { ...binlogBackup, ...hidden },
       columnar: columnar.filter(({ name }) => this.#seesName(name)),

@@ -1,7 +1,8 @@
-/** The rows of information_schema.DDL_JOBS, with TiDB's columns. */
+/** The rows of information_schema.DDL_JOBS, with TiDB's columns and the error of a failed job. */
 
 import { composeTs } from '../../base/index.ts';
-import { DEFAULT_PARSER_MODE, textForProcessList } from '../../parser/index.ts';
+import { DEFAULT_PARSER_MODE, holdsSecret, textForProcessList } from '../../parser/index.ts';
+import type { Storage } from '../../tikv-lite/index.ts';
 import type { DdlJob } from '../schema/catalog/ddl-job.ts';
 import { listJobs } from '../schema/catalog/job-list.ts';
 import { oldestRecoverable } from '../schema/catalog/recycle-bin.ts';
@@ -30,6 +31,20 @@ async function visibleJobs({ catalog, server, statement }: VirtualContext, jobs:
   return visible;
 }
 
+/** The error of a job may quote a row, so it needs SELECT on the table, both now and when the job began. */
+export async function maySeeJobError(
+  access: StatementAccess,
+  storage: Storage,
+  { database, table, createMs }: Pick<DdlJob, 'database' | 'table' | 'createMs'>,
+): Promise<boolean> {
+  if (!access.tablePrivileges(database, table).has('SELECT')) return false;
+  if (access.hasGlobalPrivilege('SELECT')) return true;
+  const ts = composeTs(createMs, 0);
+  return (
+    ts >= (await oldestRecoverable(storage)) && (await access.at(ts)).tablePrivileges(database, table).has('SELECT')
+  );
+}
+
 async function ddlJobs(context: VirtualContext): Promise<VirtualRow[]> {
   const { access, evaluation } = context.statement;
   const jobs = await listJobs(context.server.storage);
@@ -41,7 +56,13 @@ async function ddlJobs(context: VirtualContext): Promise<VirtualRow[]> {
     return type === 'create view' ? held.has('SHOW VIEW') : held.size > 0;
   };
 
-  return (seesAll ? jobs : await visibleJobs(context, jobs)).map((job) => ({
+  const visible = seesAll ? jobs : await visibleJobs(context, jobs);
+  const messages = new Map<DdlJob, string>();
+  for (const job of context.selected.has('ERROR_MESSAGE') ? visible : []) {
+    if (job.error === undefined || holdsSecret(job.query)) continue;
+    if (await maySeeJobError(access, context.server.storage, job)) messages.set(job, job.error.message);
+  }
+  return visible.map((job) => ({
     JOB_ID: job.id,
     DB_NAME: job.database,
     TABLE_NAME: job.table,
@@ -55,6 +76,8 @@ async function ddlJobs(context: VirtualContext): Promise<VirtualRow[]> {
     END_TIME: localTime(job.endMs, evaluation.timeZone),
     STATE: job.state,
     QUERY: mayRead(job) ? textForProcessList(job.query, DEFAULT_PARSER_MODE) : null,
+    ERROR_CODE: job.error?.errno ?? null,
+    ERROR_MESSAGE: messages.get(job) ?? null,
   }));
 }
 

@@ -1,9 +1,13 @@
 /**
  * The rows of `innodb_trx`, `data_locks` and `data_lock_waits`: the open transactions of all gateways, their locks and
- * their lock waits. A transaction's id is its start timestamp. `metadata_locks` also covers all gateways.
+ * their lock waits. A transaction's id is its start timestamp. `metadata_locks` also covers all gateways, and
+ * `cluster_lock_waits` has the waits of both.
  */
 
 import { chain, type Key, keyToHex, physicalMsOf, type Ts } from '../../base/index.ts';
+import { sqlErrors } from '../../engine/index.ts';
+import { maySeeLockedObject } from '../schema/privilege/system-tables.ts';
+import { lockWaits } from '../session/cluster/lock-waits.ts';
 import { lockText, tablesById } from '../session/monitoring/locks/lock-text.ts';
 import {
   coversKey,
@@ -11,7 +15,11 @@ import {
   type ReportedWait,
   type TransactionReport,
 } from '../session/monitoring/locks/transaction-reports.ts';
-import { clusterTransactions } from '../session/state/cluster-transactions.ts';
+import {
+  clusterLockReports,
+  clusterMetadataLocks,
+  clusterTransactions,
+} from '../session/state/cluster-transactions.ts';
 import {
   type RowProvider,
   type RowProviders,
@@ -117,7 +125,7 @@ function* locks(reports: TransactionReports, context: VirtualContext): Generator
   }
 }
 
-function* lockWaits(reports: TransactionReports): Generator<VirtualRow> {
+function* rowLockWaits(reports: TransactionReports): Generator<VirtualRow> {
   const byId = new Map(reports.map((report) => [report.id, report]));
   for (const { id, connectionId, waitsFor } of reports) {
     if (waitsFor === undefined) continue;
@@ -138,10 +146,7 @@ function* lockWaits(reports: TransactionReports): Generator<VirtualRow> {
 }
 
 async function metadataLocks(context: VirtualContext): Promise<VirtualRow[]> {
-  const { gateways, processes } = context.server;
-  const others = await gateways.otherMetadataLocks();
-  const own = processes.all().flatMap((process) => process.metadataLocks());
-  return [...own, ...others].filter(visibleProcessFilter(context)).map((lock) => ({
+  return (await clusterMetadataLocks(context.server)).filter(visibleProcessFilter(context)).map((lock) => ({
     OBJECT_TYPE: lock.objectType,
     OBJECT_SCHEMA: lock.schema ?? null,
     OBJECT_NAME: lock.name ?? null,
@@ -152,9 +157,42 @@ async function metadataLocks(context: VirtualContext): Promise<VirtualRow[]> {
   }));
 }
 
-export const transactionRows: RowProviders = { innodb_trx: transactionReportProvider(false, transactions) };
+/** Throws 1227 without PROCESS. Names need the privileges that show them elsewhere. */
+async function clusterLockWaits({ server, catalog, statement: { access } }: VirtualContext): Promise<VirtualRow[]> {
+  if (!access.hasGlobalPrivilege('PROCESS')) throw sqlErrors.specificAccessDenied('PROCESS');
+  return lockWaits(await clusterLockReports(server), () => tablesById(catalog)).flatMap((wait) => {
+    const { waiter, blockers } = wait;
+    const isNamed = maySeeLockedObject(access, wait);
+    const waiting = {
+      OBJECT_TYPE: wait.objectType,
+      OBJECT_SCHEMA: isNamed ? (wait.schema ?? null) : null,
+      OBJECT_NAME: isNamed ? (wait.name ?? null) : null,
+      WAIT_SECONDS: Math.floor(wait.waitedMs / 1000),
+      WAITING_INSTANCE: waiter.instance,
+      WAITING_PID: waiter.id,
+      WAITING_ACCOUNT: `${waiter.user}@${waiter.host}`,
+      WAITING_QUERY: waiter.info,
+    };
+    if (blockers.length === 0) return [waiting];
+    return blockers.map(({ connectionId, process, transaction, lockType, isGranted }) => ({
+      ...waiting,
+      BLOCKING_INSTANCE: process?.instance ?? null,
+      BLOCKING_PID: connectionId,
+      BLOCKING_ACCOUNT: process === undefined ? null : `${process.user}@${process.host}`,
+      BLOCKING_QUERY: process?.info ?? null,
+      BLOCKING_TRX_ID: transaction === undefined ? null : BigInt(transaction.id),
+      BLOCKING_LOCK_TYPE: lockType,
+      BLOCKING_LOCK_STATUS: isGranted ? 'GRANTED' : 'PENDING',
+    }));
+  });
+}
+
+export const transactionRows: RowProviders = {
+  innodb_trx: transactionReportProvider(false, transactions),
+  cluster_lock_waits: clusterLockWaits,
+};
 export const lockRows: RowProviders = {
   metadata_locks: metadataLocks,
   data_locks: transactionReportProvider(true, locks),
-  data_lock_waits: transactionReportProvider(true, lockWaits),
+  data_lock_waits: transactionReportProvider(true, rowLockWaits),
 };

@@ -1,6 +1,6 @@
 /**
- * The statement digest tables: performance_schema's summary by digest, and the errors of each digest. They cover this
- * server since it started.
+ * The statement digest tables: performance_schema's summary by digest, TiDB's statement summaries, and the errors of
+ * each digest. They cover the time since each server started.
  */
 
 import { createHash } from 'node:crypto';
@@ -9,8 +9,16 @@ import { maySeeStatementSamples } from '../schema/privilege/system-tables.ts';
 import type { StatementTotals } from '../session/monitoring/account-activity.ts';
 import type { StatementWork } from '../session/monitoring/session-usage.ts';
 import type { StatementSummary } from '../session/monitoring/statement-summaries.ts';
+import { type SummaryReport, summaryReports } from '../session/monitoring/summary-reports.ts';
 import { STATEMENT_COUNTERS } from '../statement/status-counters.ts';
-import { type RowProviders, type VirtualContext, type VirtualRow, zonedTime } from './virtual-rows.ts';
+import {
+  entriesOrWarning,
+  type RowProviders,
+  timeOf,
+  type VirtualContext,
+  type VirtualRow,
+  zonedTime,
+} from './virtual-rows.ts';
 
 /** performance_schema counts picoseconds. */
 export function picoseconds(milliseconds: number): bigint {
@@ -28,9 +36,9 @@ function timeConverter({ server, statement }: VirtualContext): (monotonicMs: num
 }
 
 function* digestSummaryRows(context: VirtualContext): Generator<VirtualRow> {
-  const timeOf = timeConverter(context);
+  const timeAt = timeConverter(context);
   for (const summary of context.server.summaries.all()) {
-    const lastSeen = timeOf(summary.lastMs);
+    const lastSeen = timeAt(summary.lastMs);
     yield {
       SCHEMA_NAME: summary.schema,
       get DIGEST() {
@@ -38,7 +46,7 @@ function* digestSummaryRows(context: VirtualContext): Generator<VirtualRow> {
       },
       DIGEST_TEXT: summary.text,
       ...totalsColumns(summary),
-      FIRST_SEEN: timeOf(summary.firstMs),
+      FIRST_SEEN: timeAt(summary.firstMs),
       LAST_SEEN: lastSeen,
       QUANTILE_95: picoseconds(summary.quantileMs(0.95)),
       QUANTILE_99: picoseconds(summary.quantileMs(0.99)),
@@ -51,10 +59,56 @@ function* digestSummaryRows(context: VirtualContext): Generator<VirtualRow> {
 }
 
 /** The rows have other accounts' statements, so they need PROCESS and the privilege on the digest table. */
+function seesAllStatements({ statement: { access } }: VirtualContext): boolean {
+  return access.hasGlobalPrivilege('PROCESS') && maySeeStatementSamples(access);
+}
+
+/** TiDB counts nanoseconds, and writes `create_table` as `CreateTable`. */
+function tidbSummaryRow(summary: SummaryReport, context: VirtualContext): VirtualRow {
+  const { count, totalMs, event } = summary;
+  const nanoseconds = (milliseconds: number): bigint => BigInt(Math.round(milliseconds * 1e6));
+  const kind = event.slice(event.lastIndexOf('/') + 1);
+  return {
+    SUMMARY_BEGIN_TIME: timeOf(summary.firstSeenMs, context),
+    SUMMARY_END_TIME: timeOf(context.server.env.clock.nowMs(), context),
+    STMT_TYPE: /^(show|set)_/.test(kind) ? capitalized(kind.split('_')[0]!) : kind.split('_').map(capitalized).join(''),
+    SCHEMA_NAME: summary.schema,
+    DIGEST: context.selected.has('DIGEST') ? digestOf(summary) : null,
+    DIGEST_TEXT: summary.text ?? '',
+    EXEC_COUNT: count,
+    SUM_ERRORS: summary.errors,
+    SUM_WARNINGS: summary.warnings,
+    SUM_LATENCY: nanoseconds(totalMs),
+    MAX_LATENCY: nanoseconds(summary.mostMs),
+    MIN_LATENCY: nanoseconds(summary.leastMs),
+    AVG_LATENCY: nanoseconds(totalMs / count),
+    AVG_PROCESSED_KEYS: Math.round(summary.rowsExamined / count),
+    AVG_RESULT_ROWS: Math.round(summary.rowsSent / count),
+    AVG_AFFECTED_ROWS: summary.rowsAffected / count,
+    FIRST_SEEN: timeOf(summary.firstSeenMs, context),
+    LAST_SEEN: timeOf(summary.lastSeenMs, context),
+    QUERY_SAMPLE_TEXT: summary.sample,
+  };
+}
+
+function capitalized(word: string): string {
+  return word.charAt(0).toUpperCase() + word.slice(1);
+}
+
+function localSummaryRows(context: VirtualContext): VirtualRow[] {
+  if (!seesAllStatements(context)) return [];
+  return summaryReports(context.server.summaries).map((summary) => tidbSummaryRow(summary, context));
+}
+
+async function clusterSummaryRows(context: VirtualContext): Promise<VirtualRow[]> {
+  if (!seesAllStatements(context)) return [];
+  const summaries = entriesOrWarning(await context.server.gateways.statementSummaries(), context);
+  return summaries.map((summary) => ({ INSTANCE: summary.instance, ...tidbSummaryRow(summary, context) }));
+}
+
 function* statementErrorRows(context: VirtualContext): Generator<VirtualRow> {
-  const { access } = context.statement;
-  if (!access.hasGlobalPrivilege('PROCESS') || !maySeeStatementSamples(access)) return;
-  const timeOf = timeConverter(context);
+  if (!seesAllStatements(context)) return;
+  const timeAt = timeConverter(context);
   for (const summary of context.server.summaries.all()) {
     if (summary.lastFailure === undefined) continue;
     yield {
@@ -67,14 +121,18 @@ function* statementErrorRows(context: VirtualContext): Generator<VirtualRow> {
       SUM_ERRORS: summary.errors,
       LAST_ERRNO: summary.lastFailure.errno,
       LAST_MESSAGE: summary.lastFailure.message,
-      LAST_SEEN: timeOf(summary.lastFailure.atMs),
+      LAST_SEEN: timeAt(summary.lastFailure.atMs),
       QUERY_SAMPLE_TEXT: summary.lastFailure.sample,
     };
   }
 }
 
 export const digestRows: RowProviders = { events_statements_summary_by_digest: digestSummaryRows };
-export const statementErrorProviders: RowProviders = { statement_errors: statementErrorRows };
+export const statementSummaryRows: RowProviders = {
+  statement_errors: statementErrorRows,
+  statements_summary: localSummaryRows,
+  cluster_statements_summary: clusterSummaryRows,
+};
 
 /** Returns the columns for lock time, scans, sorts and temporary tables. */
 export function workColumns(work: StatementWork | undefined, prefix = ''): VirtualRow {

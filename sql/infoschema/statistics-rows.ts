@@ -1,13 +1,20 @@
 /**
  * The rows of the system tables that show optimizer statistics: information_schema.column_statistics,
- * mysql.innodb_table_stats and mysql.innodb_index_stats. As in InnoDB, sizes are given as numbers of 16 KB pages.
+ * analyze_status, stats_meta, mysql.innodb_table_stats and mysql.innodb_index_stats. As in InnoDB, sizes are given as numbers of 16 KB pages.
  */
 
 import { type IndexInfo, isOrderedIndex, type TableInfo } from '../../engine/index.ts';
 import { fullAccess } from '../schema/privilege/account-access.ts';
 import { histogramJson } from '../schema/statistics/histogram.ts';
 import { PAGE_BYTES, type TableSummary } from '../schema/statistics/table-summary.ts';
-import { type RowProviders, type VirtualContext, type VirtualRow, zonedTime } from './virtual-rows.ts';
+import {
+  entriesOrWarning,
+  localTime,
+  type RowProviders,
+  type VirtualContext,
+  type VirtualRow,
+  zonedTime,
+} from './virtual-rows.ts';
 import { type NameFilterColumns, storedTables, type TableInSchema, type Visibility } from './wanted-tables.ts';
 
 /** The statistics tables name their schema column differently. */
@@ -101,7 +108,65 @@ function indexColumnNames(table: TableInfo, index: IndexInfo | undefined): reado
   return index?.columns.map(({ columnOffset }) => table.columns[columnOffset]?.name ?? '') ?? ['DB_ROW_ID'];
 }
 
-export const statisticsRows: RowProviders = { column_statistics: columnStatistics };
+/** A partitioned table has only statistics of all its partitions, which TiDB calls `global`. */
+function partitionName(table: TableInfo | undefined): string {
+  return table?.partitioning === undefined ? '' : 'global';
+}
+
+async function statsMeta(context: VirtualContext): Promise<VirtualRow[]> {
+  const { timeZone } = context.statement.evaluation;
+  const freshnessOf = await context.statistics.freshness();
+  const tables = [...storedTables(context)].filter(({ table }) => table.view === undefined);
+  return tables.map(({ schema, table }) => {
+    const { rows, changed, updatedSeconds, collectedSeconds, health } = freshnessOf(table);
+    return {
+      TABLE_SCHEMA: schema,
+      TABLE_NAME: table.name,
+      PARTITION_NAME: partitionName(table),
+      UPDATE_TIME: localTime(updatedSeconds * 1000, timeZone),
+      MODIFY_COUNT: changed,
+      ROW_COUNT: rows ?? null,
+      LAST_ANALYZE_TIME: localTime(collectedSeconds * 1000, timeZone),
+      HEALTHY: health,
+    };
+  });
+}
+
+/** Lists the jobs of the tables that exist and that the account may see, newest first. */
+async function analyzeStatus(context: VirtualContext): Promise<VirtualRow[]> {
+  const { catalog, server, statement } = context;
+  const { timeZone } = statement.evaluation;
+  const jobs = entriesOrWarning(await server.gateways.analyzeJobs(), context);
+  return jobs
+    .toReversed()
+    .sort((a, b) => b.startMs - a.startMs)
+    .flatMap(({ identity, connectionId, startMs, endMs, failure, ...job }) => {
+      const table = catalog.tableByIdentity(identity);
+      const schema = table && catalog.databaseOf(table)?.info.name;
+      if (table === undefined || schema === undefined || !statement.access.seesTable(schema, table.name)) return [];
+      const endState = failure === undefined ? 'finished' : 'failed';
+      return {
+        TABLE_SCHEMA: schema,
+        TABLE_NAME: table.name,
+        PARTITION_NAME: partitionName(table),
+        JOB_INFO: `${connectionId === undefined ? 'auto ' : ''}analyze table all indexes, all columns`,
+        PROCESSED_ROWS: job.processedRows,
+        START_TIME: localTime(startMs, timeZone),
+        END_TIME: localTime(endMs, timeZone),
+        STATE: endMs === 0 ? 'running' : endState,
+        FAIL_REASON: failure ?? null,
+        INSTANCE: job.instance,
+        PROCESS_ID: endMs === 0 ? (connectionId ?? null) : null,
+        ESTIMATED_TOTAL_ROWS: job.estimatedRows ?? null,
+      };
+    });
+}
+
+export const statisticsRows: RowProviders = {
+  column_statistics: columnStatistics,
+  stats_meta: statsMeta,
+  analyze_status: analyzeStatus,
+};
 
 export const innodbStatisticsRows: RowProviders = {
   innodb_table_stats: tableStatistics,

@@ -1,10 +1,11 @@
 /** Row providers for virtual tables. A provider returns records keyed by column name, in scan order. */
 
 import type { ValueOrPromise } from '../../base/index.ts';
-import { type ColumnInfo, DateTime, type Datum, type TableInfo, type TimeZone } from '../../engine/index.ts';
+import { type ColumnInfo, DateTime, type Datum, sqlErrors, type TableInfo, type TimeZone } from '../../engine/index.ts';
 import type { CatalogSnapshot } from '../schema/catalog/catalog-snapshot.ts';
 import type { PushedFilters } from '../schema/catalog/virtual-schema.ts';
 import type { StatisticsManager } from '../schema/statistics/statistics-manager.ts';
+import type { ClusterList } from '../session/cluster/gateway-group.ts';
 import type { CommonServices, ServerContext } from '../session/state/server-context.ts';
 import type { StatementContext } from '../statement/statement-context.ts';
 
@@ -49,7 +50,7 @@ export interface VirtualContext {
   /** The next AUTO_INCREMENT value of a stored table. */
   nextId(table: TableInfo): ValueOrPromise<bigint>;
   /** Table statistics. */
-  readonly statistics: Pick<StatisticsManager, 'summary' | 'histograms'>;
+  readonly statistics: Pick<StatisticsManager, 'summary' | 'histograms' | 'freshness'>;
 }
 
 /** Returns a filter for the connections that the user may see. Those of other users require PROCESS. */
@@ -59,6 +60,20 @@ export function visibleProcessFilter({
   if (access.hasGlobalPrivilege('PROCESS')) return () => true;
   const own = access.account?.slice(0, access.account.lastIndexOf('@'));
   return ({ user }) => user === own;
+}
+
+/** Returns the entries of the gateways that have reported, and warns of the others. */
+export function entriesOrWarning<Entry>(
+  { entries, unreported }: ClusterList<Entry>,
+  { statement }: VirtualContext,
+): ClusterList<Entry>['entries'] {
+  for (const address of unreported) {
+    const { errno, message } = sqlErrors.unknownError(
+      `the rows of gateway ${address} are missing, because it did not respond or the upgrade is not finished`,
+    );
+    statement.warn({ level: 'Warning', errno, message });
+  }
+  return entries;
 }
 
 export type VirtualRow = Readonly<Record<string, Datum>>;

@@ -12,6 +12,7 @@ import { accountRows } from './account-rows.ts';
 import { columnarRows } from './columnar-rows.ts';
 import { EVENT_TABLES } from './definitions/event-tables.ts';
 import { INFORMATION_SCHEMA_TABLES } from './definitions/information-schema.ts';
+import { MONITORING_TABLES } from './definitions/monitoring-tables.ts';
 import { MYSQL_SCHEMA_TABLES } from './definitions/mysql-schema.ts';
 import { parseTables, type SystemTableDefinition } from './definitions/parse-tables.ts';
 import { PERFORMANCE_SCHEMA_TABLES } from './definitions/performance-schema.ts';
@@ -33,7 +34,7 @@ import { resourceRows, runawayQueryProviders } from './resource-rows.ts';
 import { schemaRows } from './schema-rows.ts';
 import { serverRows } from './server-rows.ts';
 import { spatialRows } from './spatial-rows.ts';
-import { digestRows, statementErrorProviders } from './statement-rows.ts';
+import { digestRows, statementSummaryRows } from './statement-rows.ts';
 import { innodbStatisticsRows, statisticsRows } from './statistics-rows.ts';
 import { innodbMetrics } from './status-variables.ts';
 import { SYS_TABLES, SysDefinitions, sysRows } from './sys/sys-schema.ts';
@@ -50,7 +51,7 @@ type ContextWithCatalog = StatementContext & { readonly described?: CatalogSnaps
 export const SCHEMAS: readonly (readonly [name: string, lines: string, providers: RowProviders])[] = [
   [
     'information_schema',
-    INFORMATION_SCHEMA_TABLES + RECYCLE_BIN_TABLE + VECTOR_INDEX_TABLE + TIDB_INDEXES_TABLE,
+    INFORMATION_SCHEMA_TABLES + RECYCLE_BIN_TABLE + VECTOR_INDEX_TABLE + TIDB_INDEXES_TABLE + MONITORING_TABLES,
     {
       ...schemaRows,
       ...serverRows,
@@ -67,7 +68,7 @@ export const SCHEMAS: readonly (readonly [name: string, lines: string, providers
       replication_continuity: replicationContinuity,
       innodb_metrics: innodbMetrics,
       innodb_ft_default_stopword: () => STOPWORDS.map((value) => ({ value })),
-      ...statementErrorProviders,
+      ...statementSummaryRows,
       ...logRows,
       ...resourceRows,
       ...programRows,

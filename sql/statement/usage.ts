@@ -31,6 +31,8 @@ export interface TableLockUse {
     | 'SHARED_READ_ONLY'
     | 'SHARED_NO_READ_WRITE'
     | 'EXCLUSIVE';
+  /** Online DDL waits only for the transactions that took their locks before this schema version. */
+  readonly awaitsBefore?: number | undefined;
 }
 
 /** Sets the status with which locks are listed. With undefined, they are not listed. */

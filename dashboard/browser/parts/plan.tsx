@@ -1,7 +1,7 @@
 /** Shows the plan of a statement as a tree. */
 
 import { useEffect, useState } from 'preact/hooks';
-import type { Plan } from '../../reports/api.ts';
+import type { Plan, StatementText } from '../../reports/api.ts';
 import { LoginRequired, login, messageOf, postAction } from '../server.ts';
 import { useObservable } from '../state.ts';
 import { Failure } from './layout.tsx';
@@ -60,12 +60,19 @@ export function PlanTree({ tree }: { readonly tree: string }) {
 }
 
 /** Asks the server for the plan, after a login if there is none. */
-export function StatementPlan({ database, sql }: { readonly database: string | null; readonly sql: string }) {
+export function StatementPlan({
+  database,
+  sample,
+}: {
+  readonly database: string | null;
+  readonly sample: StatementText;
+}) {
+  const { text: sql, sqlMode } = sample;
   const [outcome, setOutcome] = useState<Plan | Error>();
   const session = useObservable(login)?.session;
   useEffect(() => {
-    postAction('plan', { database, sql }).then(setOutcome, (error: unknown) => setOutcome(error as Error));
-  }, [database, sql, session]);
+    postAction('plan', { database, sql, sqlMode }).then(setOutcome, (error: unknown) => setOutcome(error as Error));
+  }, [database, sql, sqlMode, session]);
   if (outcome === undefined) return <p class="loading quiet">Loading…</p>;
   if (outcome instanceof LoginRequired)
     return <LoginForm purpose="Log in to see the plan. It needs the privileges of the statement." />;
@@ -75,7 +82,8 @@ export function StatementPlan({ database, sql }: { readonly database: string | n
       <PlanTree tree={outcome.tree} />
       <p class="quiet">
         This is the plan that the statement would get now.
-        {outcome.hasPlaceholders && ' Made-up values stand in for its placeholders, so the estimates may differ.'}
+        {outcome.hasPlaceholders &&
+          ' Made-up values stand in for its placeholders and hidden values, so the estimates may differ.'}
       </p>
     </>
   );

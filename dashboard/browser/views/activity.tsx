@@ -1,23 +1,31 @@
 /** Lock waits, running statements and idle transactions, with buttons that kill them. */
 
 import { useState } from 'preact/hooks';
-import type { Activity as Data, LockWait, OpenTransaction, RunningStatement, Status } from '../../reports/api.ts';
+import type {
+  Activity as Data,
+  Killable,
+  LockHolder,
+  LockWait,
+  OpenTransaction,
+  RunningStatement,
+  Status,
+} from '../../reports/api.ts';
 import { count, duration, plural, seconds } from '../format.ts';
 import { Await, Badge, Card, Dialog, Empty, Failure, OnceButton, ViewHead } from '../parts/layout.tsx';
 import { LoginForm } from '../parts/login-form.tsx';
 import { CutNote, column, numeric, Table, wideColumn } from '../parts/table.tsx';
 import { kill, LoginRequired, useView } from '../server.ts';
 
-interface KillTarget {
+interface KillTarget extends Killable {
   readonly target: 'query' | 'connection';
-  readonly id: number;
-  readonly account: string;
-  readonly statement: string | null;
+  /** What makes the connection block others, unless that is its transaction. */
+  readonly cause?: string | undefined;
 }
 
 type SelectKillTarget = (victim: KillTarget) => void;
 
 function KillButton({ victim, choose }: { readonly victim: KillTarget; readonly choose: SelectKillTarget }) {
+  if (victim.tag === null) return null;
   const label = victim.target === 'query' ? 'Kill statement' : 'Kill connection';
   return (
     <button type="button" class="danger" aria-label={`${label} ${victim.id}`} onClick={() => choose(victim)}>
@@ -27,9 +35,10 @@ function KillButton({ victim, choose }: { readonly victim: KillTarget; readonly 
 }
 
 function KillDialog({ victim, onClose }: { readonly victim: KillTarget; readonly onClose: () => void }) {
-  const { target, id, account, statement } = victim;
+  const { target, id, account, statement, tag, cause = 'transaction' } = victim;
   const [error, setError] = useState<Error>();
-  const confirm = (): void => void kill(target, id).then(onClose, (thrown: unknown) => setError(thrown as Error));
+  const confirm = (): void =>
+    void kill(target, id, tag ?? '').then(onClose, (thrown: unknown) => setError(thrown as Error));
   return (
     <Dialog
       title={target === 'query' ? `Kill the statement of connection ${id}?` : `Kill connection ${id}?`}
@@ -38,8 +47,8 @@ function KillDialog({ victim, onClose }: { readonly victim: KillTarget; readonly
       {statement !== null && <pre>{statement}</pre>}
       <p>
         {target === 'query'
-          ? `This interrupts whichever statement ${account} is running on the connection now. Its transaction keeps its locks.`
-          : `This disconnects ${account}, rolls back the transaction and releases its locks.`}
+          ? `This interrupts the statement of ${account}, if it is still running. Its transaction keeps its locks.`
+          : `This disconnects ${account}, rolls back its transaction and releases all its locks, unless this ${cause} has ended.`}
       </p>
       {error instanceof LoginRequired ? (
         <LoginForm
@@ -58,20 +67,41 @@ function KillDialog({ victim, onClose }: { readonly victim: KillTarget; readonly
   );
 }
 
-function killTargetOf({ connectionId, account, statement }: OpenTransaction, target: KillTarget['target']): KillTarget {
-  return { target, id: connectionId, account, statement };
+function connectionText({ id, account, gateway }: LockHolder | RunningStatement): string {
+  if (id === 0) return 'A session of the server itself';
+  return `Connection ${id}${account && ` of ${account}`}${gateway && ` on ${gateway}`}`;
 }
 
-function TransactionSummary({ transaction, nowMs }: { readonly transaction: OpenTransaction; readonly nowMs: number }) {
-  const { connectionId, account, startedMs, statement, locks } = transaction;
+function Holder({
+  holder,
+  nowMs,
+  choose,
+}: {
+  readonly holder: LockHolder;
+  readonly nowMs: number;
+  readonly choose: SelectKillTarget;
+}) {
+  const { cause, isIdle, statement, transaction } = holder;
+  const age =
+    transaction &&
+    `, open for ${duration(Math.max(0, nowMs - transaction.startedMs))}, with ${plural(transaction.locks, 'lock')}`;
   return (
-    <>
-      <code class="clamped">{statement ?? '(the statement is unknown or hidden)'}</code>
+    <div>
+      <h3>
+        Blocked by <Badge tone={isIdle ? 'warning' : 'plain'}>{cause}</Badge>
+      </h3>
+      <code class="clamped">
+        {statement ?? (isIdle && transaction === null ? '(idle)' : '(the statement is unknown or hidden)')}
+      </code>
       <p class="quiet">
-        Connection {connectionId} of {account}, open for {duration(Math.max(0, nowMs - startedMs))}, with{' '}
-        {plural(locks, 'lock')}.
+        {connectionText(holder)}
+        {age}.
       </p>
-    </>
+      <KillButton
+        victim={{ ...holder, target: 'connection', cause: transaction === null ? cause : undefined }}
+        choose={choose}
+      />
+    </div>
   );
 }
 
@@ -84,28 +114,26 @@ function LockWaitItem({
   readonly nowMs: number;
   readonly choose: SelectKillTarget;
 }) {
-  const { waiter, holder, waitedMs, object } = wait;
+  const { waiter, holders, waitedMs, kind, object } = wait;
   return (
     <li class="wait">
       <div>
         <h3>
-          Waiting {duration(waitedMs)} {object !== null && `for ${object}`}
+          Waiting {duration(waitedMs)} for {object === null ? kind : `${object} (${kind})`}
         </h3>
-        <TransactionSummary transaction={waiter} nowMs={nowMs} />
-        <KillButton victim={killTargetOf(waiter, 'query')} choose={choose} />
+        <code class="clamped">{waiter.statement}</code>
+        <p class="quiet">{connectionText(waiter)}.</p>
+        <KillButton victim={{ ...waiter, target: 'query' }} choose={choose} />
       </div>
-      <div>
-        <h3>Blocked by {holder?.isIdle === true && <Badge tone="warning">idle transaction</Badge>}</h3>
-        {holder === null ? (
+      <div class="holders">
+        {holders.map((holder) => (
+          <Holder key={holder.id} holder={holder} nowMs={nowMs} choose={choose} />
+        ))}
+        {holders.length === 0 && (
           <p class="quiet">
-            A transaction without a connection. It may be a prepared XA transaction, which XA RECOVER lists, or one
-            whose gateway has died.
+            No connection is known to hold this lock. It may be a prepared XA transaction, which XA RECOVER lists, or
+            its gateway may not be responding.
           </p>
-        ) : (
-          <>
-            <TransactionSummary transaction={holder} nowMs={nowMs} />
-            <KillButton victim={killTargetOf(holder, 'connection')} choose={choose} />
-          </>
         )}
       </div>
     </li>
@@ -126,11 +154,11 @@ function ActivityLists({
     <>
       <Card title="Lock waits">
         {waits.length === 0 ? (
-          <Empty title="No statement is waiting for a row lock" />
+          <Empty title="No statement is waiting for a lock" />
         ) : (
           <ul>
             {waits.map((wait) => (
-              <LockWaitItem key={wait.waiter.connectionId} wait={wait} nowMs={nowMs} choose={choose} />
+              <LockWaitItem key={`${wait.waiter.id} ${wait.object}`} wait={wait} nowMs={nowMs} choose={choose} />
             ))}
           </ul>
         )}
@@ -162,17 +190,17 @@ function ActivityLists({
             numeric('Open for', ({ startedMs }) => Math.max(0, nowMs - startedMs), duration),
             numeric('Locks', ({ locks }) => locks, count),
             numeric('Writes', ({ writes }) => writes, count),
-            column('Connection', ({ connectionId }) => connectionId),
+            column('Connection', ({ id }) => id),
             column('Account', ({ account }) => account),
             column(
               'Action',
-              (row) => <KillButton victim={killTargetOf(row, 'connection')} choose={choose} />,
+              (row) => <KillButton victim={{ ...row, target: 'connection' }} choose={choose} />,
               'action',
             ),
           ]}
           rows={idle}
           total={counts.idle}
-          keyOf={({ connectionId }) => connectionId}
+          keyOf={({ id }) => id}
           empty={<Empty title="No connection is idle inside a transaction" />}
         />
       </Card>

@@ -64,6 +64,20 @@ function DdlState({ job }: { readonly job: DdlJob }) {
   return <Badge tone={tone}>{text}</Badge>;
 }
 
+function ddlCell({ type, name, statement, errno, message }: DdlJob) {
+  return (
+    <>
+      {type} <code>{name}</code>
+      {statement !== null && <code class="clamped reason quiet">{statement}</code>}
+      {errno !== null && (
+        <p class="reason">
+          Error {errno}: {message ?? 'the message is hidden, because it may quote a row.'}
+        </p>
+      )}
+    </>
+  );
+}
+
 function ddlProgress({ state, schemaState, rowsDone, rows }: DdlJob) {
   if (rowsDone === 0) return state === 'running' ? schemaState : '–';
   if (state !== 'running' || rows === null || rows < rowsDone) return plural(rowsDone, 'row');
@@ -97,11 +111,7 @@ function JobLists({
       <Card title="Schema changes" note="the latest 30, running ones first">
         <Table<DdlJob>
           columns={[
-            wideColumn('Job', ({ type, name }) => (
-              <>
-                {type} <code>{name}</code>
-              </>
-            )),
+            wideColumn('Job', ddlCell),
             column('State', (job) => <DdlState job={job} />),
             column('Progress', ddlProgress),
             ...timeColumns<DdlJob>(nowMs),

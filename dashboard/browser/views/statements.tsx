@@ -257,7 +257,7 @@ function ShownDetails<Row>({
       ) : sample.isCut ? (
         <p class="quiet">The statement was cut, so its plan is not known. Run EXPLAIN on the whole statement.</p>
       ) : (
-        <StatementPlan database={database} sql={sample.text} />
+        <StatementPlan database={database} sample={sample} />
       )}
     </Dialog>
   );

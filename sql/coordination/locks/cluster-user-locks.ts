@@ -75,6 +75,10 @@ export class ClusterUserLocks implements UserLocks {
       .map(({ name, isGranted }) => ({ name, isGranted: isGranted && !this.#pendingLockNames.has(name) }));
   }
 
+  grantOf(name: string): number | undefined {
+    return this.#local.grantOf(name);
+  }
+
   knownHolder(): undefined {
     return undefined;
   }

@@ -7,6 +7,8 @@ import type { UserLocks } from './user-locks.ts';
 interface Lock {
   holder: number;
   count: number;
+  /** Changes whenever the lock gets a holder. */
+  grant: number;
   readonly waiting: Waiter[];
 }
 
@@ -20,6 +22,7 @@ export class LocalUserLocks implements UserLocks {
   /** The lock that each waiting connection wants. */
   readonly #awaitedLocks = new Map<number, string>();
   readonly #timers: Timers;
+  #grantCount = 0;
 
   constructor(timers: Timers) {
     this.#timers = timers;
@@ -48,6 +51,10 @@ export class LocalUserLocks implements UserLocks {
     return this.#locks.get(name)?.count ?? 0;
   }
 
+  grantOf(name: string): number | undefined {
+    return this.#locks.get(name)?.grant;
+  }
+
   namesOf(connectionId: number): readonly string[] {
     return [...this.#locks].filter(([, { holder }]) => holder === connectionId).map(([name]) => name);
   }
@@ -62,7 +69,7 @@ export class LocalUserLocks implements UserLocks {
   tryAcquire(name: string, connectionId: number): boolean {
     const lock = this.#locks.get(name);
     if (lock === undefined) {
-      this.#locks.set(name, { holder: connectionId, count: 1, waiting: [] });
+      this.#locks.set(name, { holder: connectionId, count: 1, grant: ++this.#grantCount, waiting: [] });
       return true;
     }
     if (lock.holder !== connectionId) return false;
@@ -130,6 +137,7 @@ export class LocalUserLocks implements UserLocks {
     }
     lock.holder = next.connectionId;
     lock.count = 1;
+    lock.grant = ++this.#grantCount;
     this.#awaitedLocks.delete(next.connectionId);
     next.grant();
   }

@@ -18,6 +18,8 @@ export interface UserLocks {
   knownHolder(name: string): number | null | undefined;
   /** Returns the locks that a connection of this server holds or waits for. */
   locksOf(connectionId: number): readonly { readonly name: string; readonly isGranted: boolean }[];
+  /** Returns a number that identifies the current acquisition of a lock that a connection of this server holds. */
+  grantOf(name: string): number | undefined;
   /** Sets the function that is called for each connection whose locks have ended with the server's lease. */
   onLocksLost(lost: (connectionId: number) => void): void;
 }

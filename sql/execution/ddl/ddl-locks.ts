@@ -206,10 +206,12 @@ async function withTableLocks<T>(locks: DdlLockOptions, change: (held: HeldDdlLo
       );
     } catch (error) {
       if (!(error instanceof TableIsChanging)) throw error;
-      await catalog.waitForJobEnd(error.jobId, () => {
+      const ended = catalog.waitForJobEnd(error.jobId, () => {
         context.evaluation.checkInterrupted();
         if (clock.monotonicMs() >= deadlineMs) throw sqlErrors.lockWaitTimeout();
       });
+      const ids = tableIds(statement, catalog.snapshot(), context);
+      await context.usage.trackLockWait(tableLockUses(ids, 'SHARED_UPGRADABLE'), ended);
     }
   }
 }

@@ -127,18 +127,24 @@ export class OnlineJob {
       await this.#waitForSchemaSync(tableId, version);
       // The transactions of a session under LOCK TABLES take no metadata locks of their own.
       const held = metadataLocks.tableLocksOn([tableId], own);
-      await this.#waitFor(tableId, async (keepWaiting) => {
+      await this.#waitFor(tableId, version, async (keepWaiting) => {
         while (metadataLocks.tableLocksOn([tableId], own).some((name) => held.includes(name)))
           await this.#catalog.waitForJobEnd(NO_JOB, keepWaiting);
       });
     }
   }
 
-  #waitForSchemaSync(tableId = this.#originalTable.id, version?: number): Promise<void> {
-    return this.#waitFor(tableId, (keepWaiting) => this.#catalog.untilOldWritersEnd(tableId, keepWaiting, version));
+  #waitForSchemaSync(tableId = this.#originalTable.id, version = this.#catalog.snapshot().version): Promise<void> {
+    return this.#waitFor(tableId, version, (keepWaiting) =>
+      this.#catalog.untilOldWritersEnd(tableId, keepWaiting, version),
+    );
   }
 
-  #waitFor(tableId: TableId, wait: (keepWaiting: () => Promise<void> | undefined) => Promise<void>): Promise<void> {
+  #waitFor(
+    tableId: TableId,
+    awaitsBefore: number,
+    wait: (keepWaiting: () => Promise<void> | undefined) => Promise<void>,
+  ): Promise<void> {
     const { statement } = this.#context;
     const startMs = this.#nowMs();
     this.#lastProgressReportMs = startMs;
@@ -148,7 +154,7 @@ export class OnlineJob {
       if (this.#nowMs() - startMs > timeoutMs) throw sqlErrors.lockWaitTimeout();
       return this.#reportIfDue({});
     });
-    return statement.usage.trackLockWait([{ tableId, type: 'EXCLUSIVE' }], ended);
+    return statement.usage.trackLockWait([{ tableId, type: 'EXCLUSIVE', awaitsBefore }], ended);
   }
 
   async #backfill(earlierRows: number): Promise<number> {

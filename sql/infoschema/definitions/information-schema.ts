@@ -779,6 +779,8 @@ DDL_JOBS
   END_TIME datetime
   STATE varchar(64)
   QUERY text
+  ERROR_CODE int
+  ERROR_MESSAGE text
 CLUSTER_CONFIG
   TYPE varchar(64)
   INSTANCE varchar(64)

@@ -103,6 +103,12 @@ export class TableStatistics {
     this.#changedTableIds.delete(tableId);
   }
 
+  /** Returns the changes that `takeChanges` has yet to return. */
+  unstoredChanges(tableId: number): TableChanges {
+    const { newRows = 0, newChanges = 0 } = this.#tables.get(tableId) ?? {};
+    return { rows: newRows, changed: newChanges };
+  }
+
   /** Returns the changes since the last call, by table id. */
   takeChanges(): ReadonlyMap<number, TableChanges> {
     const taken = new Map<number, TableChanges>();

@@ -57,6 +57,9 @@ type UnrestrictedKind =
   | 'placement labels'
   | 'create placement policy'
   | 'create resource group'
+  | 'analyze status'
+  | 'stats_meta'
+  | 'stats_healthy'
   // The rest are refused as not supported.
   | 'library status'
   | 'create library'
@@ -64,12 +67,9 @@ type UnrestrictedKind =
   | 'create sequence'
   | 'builtins'
   | 'regions'
-  | 'analyze status'
-  | 'stats_meta'
   | 'stats_histograms'
   | 'stats_topn'
   | 'stats_buckets'
-  | 'stats_healthy'
   | 'other';
 
 /** A kind of SHOW that has no case here and is not in the list does not compile. */

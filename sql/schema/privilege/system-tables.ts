@@ -40,3 +40,12 @@ export function isVisibleToAll(database: string): boolean {
 export function maySeeStatementSamples(access: StatementAccess): boolean {
   return access.tablePrivileges('performance_schema', 'events_statements_summary_by_digest').has('SELECT');
 }
+
+/** A locked object is a table, or without a schema the name of a user-level lock. */
+export function maySeeLockedObject(
+  access: StatementAccess,
+  { schema, name }: { readonly schema: string | undefined; readonly name: string | undefined },
+): boolean {
+  if (access.tablePrivileges('performance_schema', 'metadata_locks').has('SELECT')) return true;
+  return schema !== undefined && name !== undefined && access.seesTable(schema, name);
+}

@@ -60,6 +60,8 @@ export interface SamplingOptions {
   readonly expectedRows?: number | undefined;
   /** Called between reads to yield to other work. An exception from it aborts the sampling. */
   readonly yieldPoint: YieldPoint;
+  /** Receives the number of rows of each read. */
+  readonly countRows?: ((rows: number) => void) | undefined;
 }
 
 export async function sampleRows(sampling: SamplingOptions): Promise<RowSample> {
@@ -95,25 +97,29 @@ function nextPageRowCount(rows: number, bytes: number): number {
 }
 
 async function readPage(
-  { reader, range, yieldPoint, mayBeLarge }: SamplingOptions,
+  { reader, range, yieldPoint, mayBeLarge, countRows }: SamplingOptions,
   start: Key,
   wantedRows: number,
 ): Promise<readonly KvPair[]> {
   await yieldPoint();
   const maxRows = mayBeLarge ? Math.min(LARGE_ROWS_PER_PAGE, wantedRows) : wantedRows;
   const scanner = reader.scan({ start, end: range.end }, { limit: maxRows });
-  return await firstPage(scanner, maxRows);
+  const page = await firstPage(scanner, maxRows);
+  countRows?.(page.length);
+  return page;
 }
 
 /* ------------------------------------------------------------------ large tables with non-integer keys */
 
 /** Scans to the end. It keeps every second, then every fourth page and so on, to bound the sample size. */
 async function sampleByFullScan(sampling: SamplingOptions, start: Key, spread: EvenPageSampler): Promise<RowSample> {
-  const { reader, range, yieldPoint, mayBeLarge } = sampling;
+  const { reader, range, yieldPoint, mayBeLarge, countRows } = sampling;
   const perPage = spread.rowsPerPage;
   const scanner = reader.scan({ start, end: range.end }, {});
   try {
-    for (;;) {
+    for (let counted = spread.rows; ;) {
+      countRows?.(spread.rows - counted);
+      counted = spread.rows;
       await yieldPoint();
       const packed = mayBeLarge ? undefined : await scanner.nextPacked?.(PACKED_PAIRS);
       if (packed !== undefined) {

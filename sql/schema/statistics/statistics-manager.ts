@@ -32,6 +32,7 @@ import { inTransaction } from '../../metadata/metadata-transaction.ts';
 import { pagesOf } from '../../metadata/range-scans.ts';
 import type { Catalog, SchemaListener } from '../catalog/catalog.ts';
 import { allTables } from '../catalog/catalog-snapshot.ts';
+import { AnalyzeJobs } from './analyze-jobs.ts';
 import { BulkLoadDetector } from './bulk-loads.ts';
 import { collectTableStatistics } from './collect-table.ts';
 import { newStatisticsCache } from './collected-cache.ts';
@@ -39,6 +40,7 @@ import { CollectedEstimates } from './collected-estimates.ts';
 import { type CollectedTable, decodeTableStatistics, encodeTableStatistics, keyTypeOf } from './collected-table.ts';
 import { RowCountPoller } from './count-poller.ts';
 import { DefaultEstimates } from './default-estimates.ts';
+import { type Freshness, freshnessOf } from './freshness.ts';
 import { StatementPlanValues, type TableState } from './plan-values.ts';
 import type { TableRowCount } from './table-count.ts';
 import { constantPlanValues, type PlanTimeValues, type TableEstimates } from './table-estimates.ts';
@@ -80,11 +82,14 @@ interface PlanRequest {
 interface AnalyzeOptions {
   readonly priority: Priority;
   readonly wantedRows: number;
+  /** The connection that runs ANALYZE TABLE. */
+  readonly connectionId?: number;
   checkInterrupted(): void;
   readonly histograms?: ReadonlyMap<number, number> | undefined;
 }
 
 export class StatisticsManager {
+  readonly jobs: AnalyzeJobs;
   readonly #options: StatisticsManagerOptions;
   readonly #cache: LruCache<number, CollectedTable>;
   /** The stored counts, by table id. */
@@ -116,6 +121,7 @@ export class StatisticsManager {
 
   private constructor(options: StatisticsManagerOptions) {
     this.#options = options;
+    this.jobs = new AnalyzeJobs(options.env.clock);
     this.#cache = newStatisticsCache(memoryShares(options.env.host).statisticsBytes);
     this.#bulkLoads = new BulkLoadDetector(options.env, options.catalog);
     this.#poller = options.catalog.isShared ? new RowCountPoller() : undefined;
@@ -180,7 +186,7 @@ export class StatisticsManager {
   async reload(): Promise<void> {
     const { catalog } = this.#options;
     const { statistics, isShared } = catalog;
-    await this.#readRowCounts();
+    await this.#readRowCounts((value) => this.#loadRowCount(value));
     statistics.knowsAll = !isShared;
     for (const table of storedTables(catalog)) {
       const count = this.#rowCounts.get(table.id);
@@ -281,11 +287,36 @@ export class StatisticsManager {
     return summarize(table, rows, last?.summary, last?.collected ?? 0);
   }
 
+  /** Returns a function that describes a table. On a gateway, the stored counts are read first. */
+  async freshness(): Promise<(table: TableInfo) => Freshness> {
+    const { statistics: counters, isShared } = this.#options.catalog;
+    const stored = isShared ? new Map<number, TableRowCount>() : this.#rowCounts;
+    if (isShared) {
+      await this.#readRowCounts((value) => {
+        const count = validateCount(decodeRecord(value)).value;
+        stored.set(count.table, count);
+      });
+    }
+    return (table) =>
+      freshnessOf(
+        table.id,
+        { counters, isShared },
+        stored.get(table.id),
+        this.#lastCollections.get(stableTableId(table)),
+      );
+  }
+
   /* ------------------------------------------------------------------ collections */
 
   /** Runs ANALYZE TABLE. For UPDATE HISTOGRAM, `histograms` has the bucket counts by column id. */
-  analyze(table: TableInfo, checkInterrupted: () => void, histograms?: ReadonlyMap<number, number>): Promise<void> {
+  analyze(
+    table: TableInfo,
+    checkInterrupted: () => void,
+    histograms?: ReadonlyMap<number, number>,
+    connectionId = 0,
+  ): Promise<void> {
     return this.#collectStatistics(table, {
+      connectionId,
       priority: 'normal',
       wantedRows: ANALYZE_SAMPLE_ROWS,
       checkInterrupted,
@@ -327,7 +358,17 @@ export class StatisticsManager {
     return this.#cacheStatistics(table, await this.#options.catalog.storage.getLatest(tableStatisticsKey(identity)));
   }
 
-  async #collectStatistics(table: TableInfo, rules: AnalyzeOptions): Promise<void> {
+  #collectStatistics(table: TableInfo, rules: AnalyzeOptions): Promise<void> {
+    const { catalog } = this.#options;
+    const request = {
+      identity: stableTableId(table),
+      connectionId: rules.connectionId,
+      estimatedRows: catalog.statistics.rows(table.id),
+    };
+    return this.jobs.run(request, (countRows) => this.#sampleAndSave(table, rules, countRows));
+  }
+
+  async #sampleAndSave(table: TableInfo, rules: AnalyzeOptions, countRows: (rows: number) => void): Promise<void> {
     const { priority, wantedRows, checkInterrupted, histograms } = rules;
     const { env, catalog } = this.#options;
     const { storage, statistics } = catalog;
@@ -344,6 +385,7 @@ export class StatisticsManager {
         wantedRows,
         expectedRows: counted,
         histograms,
+        countRows,
         yieldPoint: task.yieldPoint(),
       });
       const counts = validateTableStatistics({ ...fresh, rows: bestRowCount(fresh, counted) }).value;
@@ -443,10 +485,10 @@ export class StatisticsManager {
       this.#scheduleRefresh(this.#options.env.timers.coalesce?.(REFRESH_INTERVAL_MS) ?? REFRESH_INTERVAL_MS);
   }
 
-  async #readRowCounts(): Promise<void> {
+  async #readRowCounts(take: (stored: Uint8Array) => void): Promise<void> {
     const { storage } = this.#options.catalog;
     const scanner = storage.snapshot(await storage.currentTs()).scan(tableRowCountsRange, {});
-    for await (const page of pagesOf(scanner)) for (const { value } of page) this.#loadRowCount(value);
+    for await (const page of pagesOf(scanner)) for (const { value } of page) take(value);
   }
 
   async #pollRowCounts(): Promise<void> {
@@ -497,6 +539,7 @@ export class StatisticsManager {
           rows: isShared && before?.rows !== undefined ? before.rows + rows : catalog.statistics.rows(id),
           changed: isShared ? (before?.changed ?? 0) + changed : catalog.statistics.changes(id),
           collected: last?.collected ?? 0,
+          updated: changed === 0 ? before?.updated : Math.floor(this.#options.env.clock.nowMs() / 1000),
           summary: last?.summary,
           claimed: before?.claimed,
           open: isOpen,

@@ -13,6 +13,8 @@ export interface TableRowCount {
   readonly changed: number;
   /** The time of the last collection, in seconds since the epoch, or 0 if there was none. */
   readonly collected: number;
+  /** When the counts last changed, in seconds since the epoch. Versions before 0.20.0 do not record it. */
+  readonly updated?: number | undefined;
   readonly summary?: CollectedSummary | undefined;
   /** When a server's claim to collect expires, in seconds since the epoch. */
   readonly claimed?: number | undefined;

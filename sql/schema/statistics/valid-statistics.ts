@@ -92,6 +92,7 @@ export function validateCount(count: TableRowCount): Validated<TableRowCount> {
     rows: hasValidRows ? count.rows : undefined,
     changed: hasValidChanges ? count.changed : 0,
     collected: check.validNumber(count.collected, 0),
+    ...(count.updated === undefined ? {} : { updated: check.validNumber(count.updated, 0) }),
     summary,
   };
   return { value, wasRepaired: check.wasRepaired || !hasValidRows || !hasValidChanges };

@@ -30,10 +30,11 @@ export async function waitForPendingKey(
   const deadlineMs = catalog.clock.monotonicMs() + waitTimeoutMs;
   statement.stage = 'Waiting for table metadata lock';
   try {
-    await catalog.waitForJobEnd(child.job ?? NO_JOB, () => {
+    const ended = catalog.waitForJobEnd(child.job ?? NO_JOB, () => {
       evaluation.checkInterrupted();
       if (catalog.clock.monotonicMs() > deadlineMs) throw sqlErrors.lockWaitTimeout();
     });
+    await statement.usage.trackLockWait([{ tableId: child.id, type: 'SHARED_WRITE' }], ended);
   } finally {
     statement.stage = undefined;
   }

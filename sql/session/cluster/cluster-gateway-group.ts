@@ -6,7 +6,8 @@
 import type { ValueOrPromise } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import type { ClusterCoordination } from '../../coordination/cluster-coordination.ts';
-import { MAX_SLOW_QUERIES_PER_RPC } from '../monitoring/limits.ts';
+import type { AnalyzeJob } from '../../schema/statistics/analyze-jobs.ts';
+import { MAX_SLOW_QUERIES_PER_RPC, MAX_STATEMENT_SUMMARIES } from '../monitoring/limits.ts';
 import type { Deadlock } from '../monitoring/locks/deadlock-log.ts';
 import {
   type ReportOptions,
@@ -14,10 +15,12 @@ import {
   transactionReports,
 } from '../monitoring/locks/transaction-reports.ts';
 import type { SlowStatement } from '../monitoring/logs/slow-log.ts';
-import type { MetadataLockReport } from '../monitoring/process-list.ts';
+import type { ActivityTag, MetadataLockReport } from '../monitoring/process-list.ts';
+import { type SummaryReport, summaryReports } from '../monitoring/summary-reports.ts';
 import type { RegisteredReplica, ReplicaIdentity } from '../replication/replica-list.ts';
 import type { DetailRequest, MemberReport } from './cluster-members.ts';
 import {
+  type ClusterList,
   type GatewayGroup,
   type HttpPeer,
   type HttpPeers,
@@ -35,9 +38,19 @@ const RPC_TIMEOUT_MS = 3000;
 const MAX_LISTED_PROCESSES = 4096;
 const MAX_LISTED_METADATA_LOCKS = 8192;
 const MAX_PROCESSLIST_SQL_LENGTH = 1024;
+/** A response is one KV record, so statement summaries are sent in pages. */
+const SUMMARIES_PER_RPC = 250;
 
 type GatewayRequest =
   | { readonly kind: 'kill'; readonly connectionId: number; readonly target: 'connection' | 'query' }
+  | {
+      readonly kind: 'kill-during';
+      readonly id: number;
+      readonly target: 'connection' | 'query';
+      readonly tag: ActivityTag;
+    }
+  | { readonly kind: 'statement-summaries'; readonly afterId: number }
+  | { readonly kind: 'analyze-jobs' }
   | { readonly kind: 'processes' }
   | { readonly kind: 'http-peer' }
   | { readonly kind: 'transactions'; readonly options: ReportOptions }
@@ -103,12 +116,19 @@ export class ClusterGatewayGroup implements GatewayGroup, HttpPeers {
     throw sqlErrors.conCountError();
   };
 
-  async kill(connectionId: number, target: 'connection' | 'query'): Promise<void> {
+  async kill(connectionId: number, target: 'connection' | 'query', tag?: ActivityTag): Promise<void> {
     const serverId = Math.floor(connectionId / SERVER_ID_MULTIPLIER);
     const gateway = (await this.#cluster.membership.gateways()).find((other) => other.serverId === serverId);
     if (gateway === undefined || gateway.gatewayId === this.#cluster.membership.gatewayId)
       throw sqlErrors.noSuchThread(connectionId);
-    const question: GatewayRequest = { kind: 'kill', connectionId, target };
+    if (tag !== undefined && !this.#cluster.membership.features.has('gateway-monitoring'))
+      throw sqlErrors.unknownError(
+        `until the upgrade is finished, use the dashboard of gateway ${gateway.address}, or KILL`,
+      );
+    const question: GatewayRequest =
+      tag === undefined
+        ? { kind: 'kill', connectionId, target }
+        : { kind: 'kill-during', id: connectionId, target, tag };
     const isKilled = await this.#cluster.rpc.sendRequest(gateway.gatewayId, question, RPC_TIMEOUT_MS);
     if (isKilled === undefined) throw sqlErrors.unknownError(`gateway ${gateway.address} did not respond`);
     if (isKilled !== true) throw sqlErrors.noSuchThread(connectionId);
@@ -163,6 +183,54 @@ export class ClusterGatewayGroup implements GatewayGroup, HttpPeers {
   async slowStatements(): Promise<readonly OnInstance<SlowStatement>[]> {
     const lists = await this.#broadcast<readonly SlowStatement[]>({ kind: 'slow-statements' });
     return lists.flatMap(([instance, list]) => list.map((entry) => ({ ...entry, instance })));
+  }
+
+  statementSummaries(): Promise<ClusterList<SummaryReport>> {
+    return this.#collect(async (ask) => {
+      const reports: SummaryReport[] = [];
+      // A gateway that keeps adding digests must not keep this loop going.
+      while (reports.length <= MAX_STATEMENT_SUMMARIES) {
+        const page = await ask({ kind: 'statement-summaries', afterId: reports.at(-1)?.id ?? -1 });
+        if (page === undefined) return undefined;
+        reports.push(...page);
+        if (page.length < SUMMARIES_PER_RPC) break;
+      }
+      return reports;
+    });
+  }
+
+  analyzeJobs(): Promise<ClusterList<AnalyzeJob>> {
+    return this.#collect((ask) => ask({ kind: 'analyze-jobs' }));
+  }
+
+  /** `read` gets the entries of one gateway. `ask` returns undefined if that does not respond, or may not know the request. */
+  async #collect<Entry>(
+    read: (
+      ask: (question: GatewayRequest) => Promise<readonly Entry[] | undefined>,
+    ) => Promise<readonly Entry[] | undefined>,
+  ): Promise<ClusterList<Entry>> {
+    const { membership, rpc } = this.#cluster;
+    const send = (gatewayId: string, question: GatewayRequest): unknown => {
+      if (gatewayId === this.gatewayId) return this.#handleRequest(question);
+      return membership.features.has('gateway-monitoring')
+        ? rpc.sendRequest(gatewayId, question, RPC_TIMEOUT_MS)
+        : undefined;
+    };
+    const gateways = (await membership.gateways()).filter(({ hasClients }) => hasClients !== false);
+    const lists = await Promise.all(
+      gateways.map(({ gatewayId }) =>
+        read(async (question) => {
+          const list = await send(gatewayId, question);
+          return Array.isArray(list) ? (list as Entry[]) : undefined;
+        }),
+      ),
+    );
+    return {
+      entries: gateways.flatMap(
+        ({ address }, at) => lists[at]?.map((entry) => ({ ...entry, instance: address })) ?? [],
+      ),
+      unreported: gateways.filter((_, at) => lists[at] === undefined).map(({ address }) => address),
+    };
   }
 
   replicaStartTs(): ValueOrPromise<bigint> {
@@ -232,6 +300,11 @@ export class ClusterGatewayGroup implements GatewayGroup, HttpPeers {
     if (question.kind === 'replicas') return replicas.registered();
     if (question.kind === 'reports') return members === undefined ? [] : Promise.all([members.own(question.request)]);
     if (question.kind === 'slow-statements') return this.#slowStatements();
+    if (question.kind === 'statement-summaries')
+      return summaryReports(this.#local.summaries, question.afterId, SUMMARIES_PER_RPC);
+    if (question.kind === 'analyze-jobs') return this.#local.analyzeJobs.all();
+    if (question.kind === 'kill-during')
+      return processes.find(question.id)?.killDuring(question.tag, question.target) === true;
     if (question.kind === 'reset-usage') {
       if (question.counters === 'all') this.#local.usage.resetCounters();
       else this.#local.usage.resetHourlyUsage();

@@ -2,11 +2,14 @@
 
 import type { Address, Clock, ValueOrPromise } from '../../../base/index.ts';
 import type { AccountUsage } from '../../schema/privilege/account-usage.ts';
+import type { AnalyzeJob, AnalyzeJobs } from '../../schema/statistics/analyze-jobs.ts';
 import type { Deadlock, DeadlockLog } from '../monitoring/locks/deadlock-log.ts';
 import type { ReportOptions, TransactionReport } from '../monitoring/locks/transaction-reports.ts';
 import type { ServerLogs } from '../monitoring/logs/server-logs.ts';
 import type { SlowStatement } from '../monitoring/logs/slow-log.ts';
-import type { MetadataLockReport, Process, ProcessList } from '../monitoring/process-list.ts';
+import type { ActivityTag, MetadataLockReport, Process, ProcessList } from '../monitoring/process-list.ts';
+import type { StatementSummaries } from '../monitoring/statement-summaries.ts';
+import type { SummaryReport } from '../monitoring/summary-reports.ts';
 import type { RegisteredReplica, ReplicaIdentity, ReplicaList } from '../replication/replica-list.ts';
 import type { ClusterMembers, DetailRequest, MemberReport } from './cluster-members.ts';
 
@@ -21,6 +24,8 @@ export interface ProcessEntry {
   /** Absent in responses from earlier versions. */
   readonly state?: string;
   readonly info: string | null;
+  readonly statementTag?: ActivityTag | undefined;
+  readonly isChangingSchema?: boolean;
 }
 
 /** How to pass HTTP requests to a gateway. */
@@ -52,6 +57,8 @@ export function processEntry(processes: ProcessList, process: Process): ProcessE
     seconds: processes.seconds(process),
     state: process.stage(),
     info: process.info(),
+    statementTag: process.statementTag(),
+    isChangingSchema: process.usage.isChangingSchema,
   };
 }
 
@@ -70,10 +77,18 @@ export interface LocalGatewayServices {
   readonly deadlocks: Pick<DeadlockLog, 'latest'>;
   readonly clock: Clock;
   readonly usage: AccountUsage;
+  readonly summaries: StatementSummaries;
+  readonly analyzeJobs: AnalyzeJobs;
 }
 
 /** An entry of a list, with the address of its server. */
 export type OnInstance<Entry> = Entry & { readonly instance: string };
+
+/** The entries of all servers, and the addresses of those whose entries are missing. */
+export interface ClusterList<Entry> {
+  readonly entries: readonly OnInstance<Entry>[];
+  readonly unreported: readonly string[];
+}
 
 /** The lists leave out the gateways that do not respond. */
 export interface GatewayGroup {
@@ -85,9 +100,9 @@ export interface GatewayGroup {
   locateOwner(owner: string | undefined): ValueOrPromise<{ readonly ownId: string; readonly ownerAddress: string }>;
   /**
    * Kills a connection on another gateway, or its statement. Throws 1094 if it does not exist, and 1105 if the gateway
-   * does not respond.
+   * does not respond. With `tag`, a connection in which that activity has ended counts as not existing.
    */
-  kill(connectionId: number, target: 'connection' | 'query'): ValueOrPromise<void>;
+  kill(connectionId: number, target: 'connection' | 'query', tag?: ActivityTag): ValueOrPromise<void>;
   /** Returns the connections of all servers. */
   processes(): ValueOrPromise<readonly OnInstance<ProcessEntry>[]>;
   /** Returns the connections of all servers that share this one's port, which SHOW PROCESSLIST lists. */
@@ -106,6 +121,8 @@ export interface GatewayGroup {
   lostGateways(): readonly string[];
   /** Returns the most recent slow statements of each server. */
   slowStatements(): Promise<readonly OnInstance<SlowStatement>[]>;
+  statementSummaries(): ValueOrPromise<ClusterList<SummaryReport>>;
+  analyzeJobs(): ValueOrPromise<ClusterList<AnalyzeJob>>;
   /** Returns the timestamp that orders a replica's new connection among those to other gateways, if there are any. */
   replicaStartTs(): ValueOrPromise<bigint | undefined>;
   /** Closes the replica's stale connections on other gateways. */

@@ -1,9 +1,15 @@
 /** The group of a single server, which has no other members. */
 
 import { sqlErrors } from '../../../engine/index.ts';
-import { type GatewayGroup, type LocalGatewayServices, processEntries } from './gateway-group.ts';
+import { summaryReports } from '../monitoring/summary-reports.ts';
+import { type ClusterList, type GatewayGroup, type LocalGatewayServices, processEntries } from './gateway-group.ts';
 
-export function localGatewayGroup({ address, processes, replicas, members, logs }: LocalGatewayServices): GatewayGroup {
+export function localGatewayGroup(local: LocalGatewayServices): GatewayGroup {
+  const { address, processes, replicas, members, logs, summaries, analyzeJobs } = local;
+  const own = <Entry>(entries: readonly Entry[]): ClusterList<Entry> => ({
+    entries: entries.map((entry) => ({ ...entry, instance: address })),
+    unreported: [],
+  });
   return {
     newConnectionId: undefined,
     httpPeers: undefined,
@@ -22,6 +28,8 @@ export function localGatewayGroup({ address, processes, replicas, members, logs 
     reports: async (request) => (members === undefined ? [] : [{ ...(await members.own(request)), instance: address }]),
     lostGateways: () => [],
     slowStatements: async () => (await logs.slow.statements()).map((entry) => ({ instance: address, ...entry })),
+    statementSummaries: () => own(summaryReports(summaries)),
+    analyzeJobs: () => own(analyzeJobs.all()),
     replicaStartTs: () => undefined,
     announceReplica: async () => undefined,
     resetUsage: () => undefined,

@@ -47,7 +47,13 @@ export async function analyzeTable(session: Session, name: TableName): Promise<r
   try {
     if (isVirtual(session, name)) return [['status', 'OK']];
     const table = storedTable(session, name);
-    if (!isTemporaryTable(table)) await session.planner.statistics.analyze(table, () => session.checkKilled());
+    if (!isTemporaryTable(table))
+      await session.planner.statistics.analyze(
+        table,
+        () => session.checkKilled(),
+        undefined,
+        session.process.connectionId,
+      );
     return [['status', 'OK']];
   } catch (error) {
     if (!(error instanceof SqlError) || !TABLE_ERRORS.has(error.errno)) throw error;
@@ -105,7 +111,8 @@ async function changeHistograms(
   }
   if (histogram.action === 'update') {
     const buckets = new Map([...wanted.keys()].map((id) => [id, bucketsOf(histogram)]));
-    if (wanted.size > 0) await statistics.analyze(table, () => session.checkKilled(), buckets);
+    if (wanted.size > 0)
+      await statistics.analyze(table, () => session.checkKilled(), buckets, session.process.connectionId);
     for (const column of wanted.values()) {
       messages.set(column, ['status', `Histogram statistics created for column '${column}'.`]);
     }

@@ -80,8 +80,10 @@ async function runKill(session: MaintenanceSession, statement: KillStatement, so
   const { processes, gateways } = session.server;
   const target = processes.find(connectionId);
   if (!(await mayKill(session, connectionId, target))) throw sqlErrors.killDenied(connectionId);
-  if (target !== undefined) target.kill(statement.target);
-  else await gateways.kill(connectionId, statement.target);
+  const tag = session.process.killsOnlyDuring;
+  if (target === undefined) await gateways.kill(connectionId, statement.target, tag);
+  else if (tag === undefined) target.kill(statement.target);
+  else if (!target.killDuring(tag, statement.target)) throw sqlErrors.noSuchThread(connectionId);
   if (target === session.process && statement.target === 'query') session.checkKilled();
 }
 

@@ -156,6 +156,7 @@ export async function openServerContext(
     logger: options.logger,
     elsewhere: (ids) => context.gateways.otherTransactions({ ids, lockBytes: MAX_REPORTED_LOCK_BYTES }),
   });
+  const summaries = new StatementSummaries(env.clock);
   const context: ServerContext = {
     sharedPlanner,
     env,
@@ -168,7 +169,7 @@ export async function openServerContext(
     logger: options.logger,
     logs,
     resources,
-    summaries: new StatementSummaries(env.clock),
+    summaries,
     activities: new AccountActivities(),
     usage,
     userLocks,
@@ -182,7 +183,18 @@ export async function openServerContext(
       logger: options.logger,
     }),
     address,
-    gateways: newGatewayGroup({ address, processes, replicas, logs, deadlocks, clock: env.clock, members, usage }),
+    gateways: newGatewayGroup({
+      address,
+      processes,
+      replicas,
+      logs,
+      deadlocks,
+      clock: env.clock,
+      members,
+      usage,
+      summaries,
+      analyzeJobs: sharedPlanner.statistics.jobs,
+    }),
     settings,
     sharedGlobals: newSharedGlobals({
       storage,

@@ -22,6 +22,16 @@ export interface OpenTransaction {
 
 export type ProcessCommand = 'Sleep' | 'Query' | 'Execute' | 'Prepare' | 'Binlog Dump' | 'Binlog Dump GTID';
 
+/**
+ * Names one statement, one transaction or one acquisition of a lock, and is never used for another. A kill with such a
+ * tag acts only while that lasts. The reports of earlier versions have no tags.
+ */
+export type ActivityTag = string;
+
+export function transactionTag(id: Ts | string): ActivityTag {
+  return `transaction ${id}`;
+}
+
 /** A row of performance_schema.metadata_locks, as plain JSON so that gateways can send it to each other. */
 export interface MetadataLockReport {
   readonly connectionId: number;
@@ -31,6 +41,14 @@ export interface MetadataLockReport {
   readonly name?: string | undefined;
   readonly type: string;
   readonly status: 'PENDING' | 'GRANTED';
+  /** The statement, the transaction or the explicit lock with which it ends. */
+  readonly tag?: ActivityTag | undefined;
+  /** Only for a pending lock. */
+  readonly waitedMs?: number | undefined;
+  /** The schema version under which a transaction took the lock. */
+  readonly version?: number | undefined;
+  /** Online DDL waits only for the locks that were taken before this schema version. */
+  readonly awaitsBefore?: number | undefined;
 }
 
 /** A session as the process list shows it. */
@@ -64,6 +82,12 @@ export interface Process {
    */
   lastStatement(): string | null;
   kill(target: 'connection' | 'query'): void;
+  /** Undefined between commands. */
+  statementTag(): ActivityTag | undefined;
+  /** Returns the tag of an explicit lock, given a name that is unique among the session's locks. */
+  lockTag(name: string): ActivityTag;
+  /** Kills only if the session is still in the tagged statement or transaction, or holds that lock. Returns whether it is. */
+  killDuring(tag: ActivityTag, target: 'connection' | 'query'): boolean;
   readonly usage: SessionUsage;
   readonly history: StatementHistory;
   readonly preparedStatementCount: number;

@@ -47,6 +47,8 @@ export interface UsageReport {
 interface TrackedLocks {
   readonly locks: readonly TableLockUse[];
   status: Parameters<SetLockStatus>[0];
+  /** When the status was set, on the monotonic clock. */
+  sinceMs: number;
 }
 
 export class SessionUsage implements UsageRecorder {
@@ -62,6 +64,11 @@ export class SessionUsage implements UsageRecorder {
     this.counters = new StatusCounters(server.counters);
     this.#server = server;
     this.#clock = clock;
+  }
+
+  /** A schema change tracks exclusive locks on its tables, if it has any, for as long as it runs. */
+  get isChangingSchema(): boolean {
+    return [...this.trackedLocks].some(({ locks }) => locks.every(({ type }) => type === 'EXCLUSIVE'));
   }
 
   countInStatement(name: StatementCounter, amount = 1): void {
@@ -111,13 +118,13 @@ export class SessionUsage implements UsageRecorder {
   }
 
   async trackLocks<T>(locks: readonly TableLockUse[], run: (setStatus: SetLockStatus) => Promise<T>): Promise<T> {
-    const tracked: TrackedLocks = { locks, status: undefined };
-    let sinceMs = 0;
+    const tracked: TrackedLocks = { locks, status: undefined, sinceMs: 0 };
     const setStatus: SetLockStatus = (status) => {
+      if (status === tracked.status) return;
       const nowMs = this.#clock.monotonicMs();
-      if (tracked.status === 'PENDING') this.#addLockTime(nowMs - sinceMs);
+      if (tracked.status === 'PENDING') this.#addLockTime(nowMs - tracked.sinceMs);
       tracked.status = status;
-      sinceMs = nowMs;
+      tracked.sinceMs = nowMs;
     };
     this.trackedLocks.add(tracked);
     try {

@@ -4,7 +4,7 @@
  */
 
 import { type Clock, detachString, LruCache, MICROS_PER_MS, memoized } from '../../../base/index.ts';
-import { digestText, type ParserMode, textForSamples } from '../../../parser/index.ts';
+import { DEFAULT_PARSER_MODE, digestText, type ParserMode, textForSamples } from '../../../parser/index.ts';
 import { StatementTotals } from './account-activity.ts';
 import { MAX_STATEMENT_SUMMARIES, MAX_SUMMARY_SAMPLE_CHARACTERS } from './limits.ts';
 import { statementEvent } from './statement-events.ts';
@@ -42,11 +42,15 @@ export interface FailedStatement extends StatementFailure {
 }
 
 export class StatementSummary extends StatementTotals {
+  /** Ascends in the order in which a server lists its summaries. */
+  readonly id: number;
   /** The current database. */
   readonly schema: string | null;
   /** Null in the overflow summary, which has the totals of the evicted digests. */
   readonly text: string | null;
   readonly sample: string | null;
+  /** The mode under which the sample was parsed. */
+  readonly sampleMode: ParserMode;
   readonly mayLock: boolean;
   /** The summary is no longer listed, so a statement that still refers to it must look its digest up again. */
   isEvicted = false;
@@ -57,8 +61,10 @@ export class StatementSummary extends StatementTotals {
   #latencyHistogram: Uint32Array | undefined;
   #event: string | undefined;
 
-  constructor(schema: string | null, text: string | null, sample: string | null) {
+  constructor(id: number, schema: string | null, text: string | null, sample: string | null, sampleMode: ParserMode) {
     super();
+    this.id = id;
+    this.sampleMode = sampleMode;
     this.schema = schema;
     this.text = text;
     this.sample = sample;
@@ -119,6 +125,10 @@ export class StatementSummary extends StatementTotals {
   }
 }
 
+function newOverflowSummary(): StatementSummary {
+  return new StatementSummary(Number.MAX_SAFE_INTEGER, null, null, null, DEFAULT_PARSER_MODE);
+}
+
 function latencyBucketOf(tookMs: number): number {
   const at = Math.floor(Math.log2(tookMs * MICROS_PER_MS) * BUCKETS_PER_DOUBLING);
   return at < 0 ? 0 : Math.min(at, LATENCY_BUCKETS - 1);
@@ -130,8 +140,9 @@ export class StatementSummaries {
   /** By database, then by the hash of the normalised text. */
   readonly #byHash = new Map<string | null, Map<number, StatementSummary>>();
   #cachedHashCount = 0;
+  #nextId = 0;
   readonly #byText = new LruCache<string, StatementSummary>(MAX_CACHED_TEXTS);
-  #overflowSummary = new StatementSummary(null, null, null);
+  #overflowSummary = newOverflowSummary();
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -179,7 +190,7 @@ export class StatementSummaries {
     // What identifies a secret may follow the part that is kept.
     const shown = textForSamples(text.toString('utf8', 0, MAX_SEARCHED_SAMPLE_BYTES), mode);
     const sample = shown === null ? null : detachString(shown.slice(0, MAX_SUMMARY_SAMPLE_CHARACTERS));
-    const summary = new StatementSummary(schema, digest, sample);
+    const summary = new StatementSummary(this.#nextId++, schema, digest, sample, mode);
     this.#byDigest.set(key, summary);
     return summary;
   }
@@ -215,6 +226,6 @@ export class StatementSummaries {
     this.#byHash.clear();
     this.#byText.clear();
     this.#cachedHashCount = 0;
-    this.#overflowSummary = new StatementSummary(null, null, null);
+    this.#overflowSummary = newOverflowSummary();
   }
 }

@@ -57,6 +57,10 @@ export class HeldLocks implements ExplicitSessionLocks {
     return this.#serverWideLocks.backup?.name;
   }
 
+  get readLockName(): string | undefined {
+    return this.#serverWideLocks.read?.name;
+  }
+
   holdsTableLock(tableId: number): boolean {
     return this.#tableLock?.tables.has(tableId) === true;
   }

@@ -1,22 +1,24 @@
 /** Describes the metadata locks of a session in MySQL's terms. */
 
 import type { TableLockUse } from '../../statement/usage.ts';
-import type { MetadataLockReport, Process } from '../monitoring/process-list.ts';
+import { type MetadataLockReport, type Process, transactionTag } from '../monitoring/process-list.ts';
 import type { ServerContext } from './server-context.ts';
 
 /** The parts of a session that hold locks or wait for them. */
 interface LockingSession {
-  readonly server: Pick<ServerContext, 'sharedPlanner' | 'userLocks'>;
+  readonly server: Pick<ServerContext, 'env' | 'sharedPlanner' | 'userLocks'>;
   readonly process: Process;
   readonly locks: {
     readonly tableLocks: readonly TableLockUse[];
-    readonly keepsOthersFromWriting: boolean;
+    readonly name: string | undefined;
+    readonly readLockName: string | undefined;
     readonly backupName: string | undefined;
     readonly isLockingServer: boolean;
   };
 }
 
 type SessionLockReport = Omit<MetadataLockReport, 'connectionId' | 'user'>;
+type LockState = Pick<MetadataLockReport, 'status' | 'tag' | 'waitedMs' | 'version'>;
 
 const SERVER_LOCKS_BY_STAGE: ReadonlyMap<string, MetadataLockReport['objectType']> = new Map([
   ['Waiting for global read lock', 'GLOBAL'],
@@ -33,36 +35,59 @@ export function metadataLockReports(session: LockingSession): MetadataLockReport
   }));
 }
 
-function tableLocks({ server, locks, process: { transaction, usage } }: LockingSession): SessionLockReport[] {
+/** Describes a lock for which the running statement has waited since `sinceMs`. */
+function pending({ server, process }: LockingSession, sinceMs = process.sinceMs) {
+  return {
+    status: 'PENDING',
+    tag: process.statementTag(),
+    waitedMs: server.env.clock.monotonicMs() - sinceMs,
+  } as const;
+}
+
+function* tableLocks(session: LockingSession): Generator<SessionLockReport> {
+  const { server, locks, process } = session;
   const { catalog } = server.sharedPlanner;
   const schema = catalog.snapshot();
-  const held = transaction.open === undefined ? [] : catalog.locks.metadataLocks.locksHeldBy(transaction.open);
-  const shared = held.map(
-    ({ id, mode }): TableLockUse => ({ tableId: id, type: mode === 'read' ? 'SHARED_READ' : 'SHARED_WRITE' }),
-  );
-  const granted = { locks: [...shared, ...locks.tableLocks], status: 'GRANTED' } as const;
-  return [granted, ...usage.trackedLocks].flatMap(({ locks: uses, status }) =>
-    uses.flatMap(({ tableId, type }): SessionLockReport[] => {
-      const table = schema.tableById(tableId);
-      if (table === undefined || status === undefined) return [];
-      return [{ objectType: 'TABLE', schema: schema.databaseOf(table)?.info.name, name: table.name, type, status }];
-    }),
-  );
-}
-
-function* serverLocks({ locks, process }: LockingSession): Generator<SessionLockReport> {
-  if (locks.keepsOthersFromWriting) {
-    yield { objectType: 'GLOBAL', type: 'SHARED', status: 'GRANTED' };
-    yield { objectType: 'COMMIT', type: 'SHARED', status: 'GRANTED' };
+  function* described({ tableId, ...use }: TableLockUse, state: LockState): Generator<SessionLockReport> {
+    const table = schema.tableById(tableId);
+    if (table !== undefined)
+      yield { objectType: 'TABLE', schema: schema.databaseOf(table)?.info.name, name: table.name, ...use, ...state };
   }
-  if (locks.backupName !== undefined) yield { objectType: 'BACKUP LOCK', type: 'SHARED', status: 'GRANTED' };
-  const objectType = SERVER_LOCKS_BY_STAGE.get(process.stage());
-  if (objectType !== undefined)
-    yield { objectType, type: locks.isLockingServer ? 'SHARED' : 'INTENTION_EXCLUSIVE', status: 'PENDING' };
+  const { open } = process.transaction;
+  if (open !== undefined) {
+    for (const { id, mode, version } of catalog.locks.metadataLocks.locksHeldBy(open)) {
+      const type = mode === 'read' ? 'SHARED_READ' : 'SHARED_WRITE';
+      yield* described({ tableId: id, type }, { status: 'GRANTED', tag: transactionTag(open.startTs), version });
+    }
+  }
+  for (const use of locks.tableLocks)
+    yield* described(use, { status: 'GRANTED', tag: process.lockTag(locks.name ?? '') });
+  for (const { locks: uses, status, sinceMs } of process.usage.trackedLocks) {
+    if (status === undefined) continue;
+    const state = status === 'PENDING' ? pending(session, sinceMs) : { status, tag: process.statementTag() };
+    for (const use of uses) yield* described(use, state);
+  }
 }
 
-function* userLocks({ server, process: { connectionId } }: LockingSession): Generator<SessionLockReport> {
-  const lock = { objectType: 'USER LEVEL LOCK', type: 'EXCLUSIVE' } as const;
-  for (const { name, isGranted } of server.userLocks.locksOf(connectionId))
-    yield { ...lock, name, status: isGranted ? 'GRANTED' : 'PENDING' };
+function* serverLocks(session: LockingSession): Generator<SessionLockReport> {
+  const { locks, process } = session;
+  const granted = (name: string) => ({ type: 'SHARED', status: 'GRANTED', tag: process.lockTag(name) }) as const;
+  if (locks.readLockName !== undefined) {
+    yield { objectType: 'GLOBAL', ...granted(locks.readLockName) };
+    yield { objectType: 'COMMIT', ...granted(locks.readLockName) };
+  }
+  if (locks.backupName !== undefined) yield { objectType: 'BACKUP LOCK', ...granted(locks.backupName) };
+  // The state may begin with the progress of a command that runs many statements.
+  const objectType = SERVER_LOCKS_BY_STAGE.get(process.stage().replace(/^.*: /, ''));
+  if (objectType !== undefined)
+    yield { objectType, type: locks.isLockingServer ? 'SHARED' : 'INTENTION_EXCLUSIVE', ...pending(session) };
+}
+
+function* userLocks(session: LockingSession): Generator<SessionLockReport> {
+  const { server, process } = session;
+  for (const { name, isGranted } of server.userLocks.locksOf(process.connectionId)) {
+    const tag = process.lockTag(`user ${server.userLocks.grantOf(name)}`);
+    const state: LockState = isGranted ? { status: 'GRANTED', tag } : pending(session);
+    yield { objectType: 'USER LEVEL LOCK', type: 'EXCLUSIVE', name, ...state };
+  }
 }

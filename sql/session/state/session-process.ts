@@ -5,7 +5,7 @@
 
 import type { Ts, ValueOrPromise } from '../../../base/index.ts';
 import { type SqlError, sqlErrors } from '../../../engine/index.ts';
-import { textForProcessList, textForSamples, withoutForeignQuote } from '../../../parser/index.ts';
+import { holdsSecret, textForProcessList, textForSamples, withoutForeignQuote } from '../../../parser/index.ts';
 import type { ConnectionIdentity } from '../../protocol/mysql/session-port.ts';
 import { Capability } from '../../protocol/mysql/wire/constants.ts';
 import { splitAccountName } from '../../schema/privilege/account-store.ts';
@@ -16,11 +16,13 @@ import type { GeneralCommand } from '../monitoring/logs/general-log.ts';
 import type { LoggedSession } from '../monitoring/logs/logged-session.ts';
 import { loggedText, StatementEnd } from '../monitoring/logs/statement-end.ts';
 import {
+  type ActivityTag,
   INTERNAL_CONNECTION_ID,
   type MetadataLockReport,
   type OpenTransaction,
   type Process,
   type ProcessCommand,
+  transactionTag,
 } from '../monitoring/process-list.ts';
 import type { SessionUsage } from '../monitoring/session-usage.ts';
 import { StatementHistory } from '../monitoring/statement-history.ts';
@@ -63,6 +65,8 @@ export class SessionProcess implements Process {
   currentPart: Buffer | undefined;
   sinceMs: number;
   resourceGroup: string | undefined;
+  /** Makes the KILL statements of this session raise 1094 unless the tagged activity still lasts in their target. */
+  killsOnlyDuring: ActivityTag | undefined;
   /** The running statement's share of its resource group. Undefined while no resource group is in use. */
   turn: StatementInResourceGroup | undefined;
   /** Set while the client reads the binlog. */
@@ -77,6 +81,9 @@ export class SessionProcess implements Process {
   isInDigests = true;
   readonly #session: MonitoredSession;
   readonly #activity: AccountActivity;
+  /** Distinguishes the session from earlier ones with its connection id. */
+  readonly #openedMicros: number;
+  #commandCount = 0;
   #command: ProcessCommand = 'Sleep';
   #sqlText: Buffer | undefined;
   /** The start of the running statement, which is later than `sinceMs` in a multi-statement text. */
@@ -104,6 +111,7 @@ export class SessionProcess implements Process {
     this.transaction = session.transaction;
     this.usage = session.usage;
     this.sinceMs = server.env.clock.monotonicMs();
+    this.#openedMicros = server.env.clock.nowMicros();
     this.#activity = server.activities.of(identity.user, identity.host);
   }
 
@@ -221,6 +229,27 @@ export class SessionProcess implements Process {
     this.#interruptWaits();
   }
 
+  /** The statements of a multi-statement text share a tag, because the process list shows them as one. */
+  statementTag(): ActivityTag | undefined {
+    return this.#command === 'Sleep' ? undefined : `statement ${this.#openedMicros} ${this.#commandCount}`;
+  }
+
+  lockTag(name: string): ActivityTag {
+    return `lock ${this.#openedMicros} ${name}`;
+  }
+
+  killDuring(tag: ActivityTag, target: 'connection' | 'query'): boolean {
+    const { open } = this.transaction;
+    const tags = [
+      this.statementTag(),
+      open && transactionTag(open.startTs),
+      ...this.metadataLocks().map((lock) => lock.tag),
+    ];
+    if (!tags.includes(tag)) return false;
+    this.kill(target);
+    return true;
+  }
+
   /** Ends the running statement and the session, but lets a commit complete. */
   interrupt(): void {
     if (this.#killed === undefined) this.#hasDisconnected = true;
@@ -266,6 +295,7 @@ export class SessionProcess implements Process {
     this.#statementMayCommit = command === 'Query' || command === 'Execute' ? undefined : false;
     const { env, logs } = this.#session.server;
     this.#command = command;
+    this.#commandCount++;
     this.#sqlText = text;
     this.currentText = undefined;
     this.currentPart = undefined;
@@ -345,7 +375,7 @@ export class SessionProcess implements Process {
       const sent = text.toString('utf8', 0, MAX_SHOWN_STATEMENT_CHARACTERS).trim();
       const sample = textForSamples(sent, sqlMode);
       // Messages quote values.
-      const message = sample === sent ? withoutForeignQuote(error.message, sent) : '';
+      const message = holdsSecret(sent, sqlMode) ? '' : withoutForeignQuote(error.message, sent);
       const failure = { errno: error.errno, sqlState: error.sqlState, message };
       finished.setFailure(failure);
       if (this.isInDigests) summary.recordFailure(failure, sample, endedMs);

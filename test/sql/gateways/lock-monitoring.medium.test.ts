@@ -2,11 +2,14 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { insertForOnlineDdl } from '../../support/online-ddl-rows.ts';
 import { type GatewaySession, openTwoGateways, type TwoGateways } from './two-gateways.ts';
 
 interface Rig extends Pick<TwoGateways, 'world'> {
   readonly holder: GatewaySession;
   readonly waiter: GatewaySession;
+  /** Opens a session on the holder's gateway, and returns it with its id. */
+  another(): Promise<readonly [GatewaySession, string]>;
   /** Runs a query in a third session, on the waiter's gateway. */
   lines(sql: string): Promise<string[]>;
 }
@@ -22,9 +25,17 @@ async function withTable(run: (rig: Rig) => Promise<void>): Promise<void> {
   await holder.query('CREATE TABLE t (id INT PRIMARY KEY, v INT)');
   await holder.query('INSERT INTO t VALUES (1, 1)');
   const lines = async (sql: string) => (await watcher.query(sql)).map((row) => row.join(' '));
-  await run({ holder, waiter, world: gateways.world, lines });
+  const another: Rig['another'] = async () => {
+    const session = gateways.a.session();
+    await session.query('USE d');
+    return [session, String(await session.query('SELECT CONNECTION_ID()'))];
+  };
+  await run({ another, holder, waiter, world: gateways.world, lines });
   await gateways.close();
 }
+
+const BLOCKERS = `SELECT object_type, waiting_query, blocking_pid, blocking_lock_type, blocking_lock_status
+  FROM information_schema.cluster_lock_waits ORDER BY 1, 2, 3`;
 
 const WAITS: readonly (readonly [held: string, waiting: string, locks: string])[] = [
   ['UPDATE t SET v = 2', 'RENAME TABLE t TO u', 't SHARED_WRITE GRANTED, t EXCLUSIVE PENDING'],
@@ -56,12 +67,52 @@ for (const [held, waiting, locks] of WAITS) {
       assert.equal((await lines(LOCKS)).join(', '), locks);
       if (locks.startsWith('t '))
         assert.deepEqual(await lines('SELECT blocking_pid FROM sys.schema_table_lock_waits'), id);
+      assert.deepEqual(await lines('SELECT blocking_pid FROM information_schema.cluster_lock_waits'), id);
       await holder.close();
       await world.settle(done);
       for (const sql of ['UNLOCK TABLES', 'DO RELEASE_ALL_LOCKS()']) await waiter.query(sql);
       assert.deepEqual(await lines(LOCKS), []);
     }));
 }
+
+test('online DDL is blocked by the transaction that began before it, and not by later ones', () =>
+  withTable(async ({ waiter, another, world, lines }) => {
+    const [[early, id], [late]] = [await another(), await another()];
+    await early.query(insertForOnlineDdl('t'));
+    await early.query('BEGIN');
+    await early.query('UPDATE t SET v = 2 WHERE id = 1');
+    const done = waiter.start('CREATE INDEX i ON t (v)');
+    await world.run(3000);
+    await late.query('BEGIN');
+    await late.query('INSERT INTO t VALUES (2, 2)');
+    assert.deepEqual(await lines(BLOCKERS), [`TABLE CREATE INDEX i ON t (v) ${id} SHARED_WRITE GRANTED`]);
+    for (const session of [early, late]) await session.close();
+    await world.settle(done);
+  }));
+
+test('a chain of waits names the next holder at each step', () =>
+  withTable(async ({ waiter, another, world, lines }) => {
+    const [[first, firstId], [second, secondId], [third]] = [await another(), await another(), await another()];
+    await first.query(insertForOnlineDdl('t'));
+    await first.query('BEGIN');
+    await first.query('UPDATE t SET v = 2 WHERE id = 1');
+    const done = [second.start('CREATE INDEX i ON t (v)')];
+    await world.run(3000);
+    done.push(waiter.start('DROP TABLE t'));
+    await world.run(3000);
+    const flushed = third.start('LOCK INSTANCE FOR BACKUP');
+    await world.run(3000);
+    const found = await lines(BLOCKERS);
+    for (const line of [
+      `TABLE CREATE INDEX i ON t (v) ${firstId} SHARED_WRITE GRANTED`,
+      `TABLE DROP TABLE t ${secondId} SHARED_UPGRADABLE GRANTED`,
+      `BACKUP LOCK LOCK INSTANCE FOR BACKUP ${secondId} INTENTION_EXCLUSIVE GRANTED`,
+    ])
+      assert.ok(found.includes(line), `${line} in\n${found.join('\n')}`);
+    await first.close();
+    await world.settle(Promise.all([...done, flushed]));
+    await third.close();
+  }));
 
 for (const waitMs of [100, 1500]) {
   for (const sql of ['UPDATE t SET v = 3 WHERE id = 1', 'SELECT * FROM t FOR SHARE']) {

@@ -603,6 +603,9 @@ const SHOWN: readonly StatementCase[] = [
     refusal: onTable('SELECT', 't'),
   },
   // PREPARE checks the privilege before it looks for the table.
+  ...['STATS_META', 'STATS_HEALTHY', 'ANALYZE STATUS'].map((what) =>
+    anybody('show', `SHOW ${what}`, { onlyHere: true }),
+  ),
   anybody('show', 'SHOW COLUMNS FROM d.nothing', { error: 1146, notOnMysqlIn: /binary|PREPARE/ }),
   {
     kind: 'show',

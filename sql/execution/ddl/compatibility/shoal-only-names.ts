@@ -16,7 +16,9 @@ function words(list: string): ReadonlySet<string> {
 const EXTENSION_PREFIX = /^(shoal_|tidb_|tikv_|tiflash_|audit_log|validate_password\.)/;
 const SYSTEM_SCHEMAS = words('information_schema performance_schema mysql sys');
 
-const INFORMATION_SCHEMA_TABLES = words(`binlog_readers binlog_slots binlog_streams cluster_config cluster_info
+const INFORMATION_SCHEMA_TABLES =
+  words(`analyze_status cluster_lock_waits cluster_statements_summary statements_summary stats_meta
+  binlog_readers binlog_slots binlog_streams cluster_config cluster_info
   cluster_load cluster_processlist cluster_slow_query columnar_copies ddl_jobs placement_policies
   prepared_xa_transactions recycle_bin replication_continuity resource_use runaway_watches slow_query statement_errors`);
 

@@ -47,7 +47,27 @@ function routineStatusQuery(type: 'PROCEDURE' | 'FUNCTION'): ShowQueryDefinition
   return { ...fixed, text: `${fixed.text} WHERE ROUTINE_TYPE = '${type}'` };
 }
 
+const STATS_TABLE_COLUMNS = [
+  ['TABLE_SCHEMA', 'Db_name'],
+  ['TABLE_NAME', 'Table_name'],
+  ['PARTITION_NAME', 'Partition_name'],
+] as const;
+
+/** For the columns whose titles differ from their names only in case. */
+function titled(titles: string): (readonly [column: string, title: string])[] {
+  return titles.split(' ').map((title) => [title.toUpperCase(), title]);
+}
+
 export const SHOW_QUERIES = {
+  stats_meta: defineShowQuery('STATS_META', '', [
+    ...STATS_TABLE_COLUMNS,
+    ...titled('Update_time Modify_count Row_count Last_analyze_time'),
+  ]),
+  stats_healthy: defineShowQuery('STATS_META', '', [...STATS_TABLE_COLUMNS, ...titled('Healthy')]),
+  'analyze status': defineShowQuery('ANALYZE_STATUS', '', [
+    ...titled('Table_schema Table_name Partition_name Job_info Processed_rows Start_time End_time State Fail_reason'),
+    ...titled('Instance Process_ID Remaining_seconds Progress Estimated_total_rows'),
+  ]),
   index: defineShowQuery('STATISTICS', 'TABLE_SCHEMA', [
     ['TABLE_NAME', 'Table'],
     ['NON_UNIQUE', 'Non_unique'],

@@ -164,6 +164,9 @@ function queryOf(session: Session, what: ShowTarget, filter: ShowFilter | undefi
     case 'engines':
     case 'plugins':
     case 'config':
+    case 'stats_meta':
+    case 'stats_healthy':
+    case 'analyze status':
     case 'procedure status':
     case 'function status':
       return SHOW_QUERIES[what.kind];

@@ -20,6 +20,8 @@ export interface EndedStatement {
   readonly command: string;
   /** The digest text, or null if it is unknown. */
   readonly digest: string | null;
+  /** The flags of sql_mode that affect parsing. It is absent in the records of earlier versions. */
+  readonly sqlMode?: string;
   readonly tookMs: number;
   /** The time spent waiting for locks. It is absent in the records of earlier versions. */
   readonly lockMs?: number;

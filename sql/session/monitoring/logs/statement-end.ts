@@ -1,7 +1,7 @@
 /** Describes a finished statement for the logs. The details are computed lazily. */
 
 import type { SqlMode } from '../../../../engine/index.ts';
-import { digestText, textForLogs } from '../../../../parser/index.ts';
+import { digestText, parserModeText, textForLogs } from '../../../../parser/index.ts';
 import { MAX_LOGGED_CHARACTERS } from '../limits.ts';
 import { statementEvent } from '../statement-events.ts';
 import type { EndedStatement } from './logged-session.ts';
@@ -90,6 +90,7 @@ export class StatementEnd {
       text: loggedText(this.#text ?? '', this.#state),
       command: this.command,
       digest,
+      sqlMode: parserModeText(this.#state.sqlMode),
       rowsSent: rowCount < 0 && errno === 0 ? foundRows : this.course.rowsSent,
       rowsAffected: Math.max(0, rowCount),
       lastInsertId,
