@@ -39,13 +39,13 @@ interface TargetTableBinding {
 export class SourceTable {
   readonly body: Buffer;
   readonly mapped: MappedTable;
-  readonly #isMariaDb: boolean;
+  readonly isMariaDb: boolean;
   #targetBinding: TargetTableBinding | undefined;
 
   constructor(body: Buffer, isMariaDb = false) {
     this.body = Buffer.from(body);
     this.mapped = readTableMap(this.body);
-    this.#isMariaDb = isMariaDb;
+    this.isMariaDb = isMariaDb;
   }
 
   bindToTargetColumns(columns: readonly ColumnInfo[]): TargetTableBinding {
@@ -54,7 +54,7 @@ export class SourceTable {
     const textForms = new Map<number, TextForm>();
     const matches = columns.slice(0, mapped.columns.length).map((column, i): ColumnMatch => {
       const sent = this.#sentType(i);
-      if (!this.#isMariaDb) return matchTypes(sent, column);
+      if (!this.isMariaDb) return matchTypes(sent, column);
       if (sent.type === MYSQL_TYPE.blob && column.type.name === 'json') return JSON_AS_TEXT;
       if (sent.type === MYSQL_TYPE.varchar && column.type.vector !== undefined)
         return { kind: 'aliased', type: fieldTypes.varbinary(maxBytesOf(sent)) };
@@ -112,6 +112,10 @@ export class EventRows implements ReplayedRows {
 
   get table(): string {
     return this.source.mapped.name;
+  }
+
+  get omitsGeneratedColumns(): boolean {
+    return this.source.isMariaDb;
   }
 
   get checksForeignKeys(): boolean {

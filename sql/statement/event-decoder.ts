@@ -37,6 +37,8 @@ export interface ReplayedRows {
   readonly database: string;
   readonly table: string;
   readonly kind: 'insert' | 'update' | 'delete';
+  /** The source may omit a stored generated column from an image although its value has changed, as MariaDB 11.8 does. */
+  readonly omitsGeneratedColumns?: boolean;
   /** False for rows changed by a foreign key action, and if the checks were off on the source. */
   readonly checksForeignKeys: boolean;
   /** True if the event belongs to another statement of the source than the event before it. */

@@ -33,7 +33,7 @@ apt install --yes --download-only --no-install-recommends mariadb-server-core ma
 for file in apt/archives/*.deb; do dpkg-deb -x "$file" .; done
 loader=$(find "$folder" -type f -name 'ld-linux*.so.*' | head -n 1)
 libraries=$(dirname "$loader"):$(echo "$folder"/usr/lib/*-linux-gnu)
-for program in usr/sbin/mariadbd usr/bin/my_print_defaults; do
+for program in usr/sbin/mariadbd usr/bin/my_print_defaults usr/bin/resolveip; do
   mv $program $program.real
   printf '#!/bin/sh\\nexec "%s" --library-path "%s" "$0.real" "$@"\\n' "$loader" "$libraries" >$program
   chmod +x $program
@@ -67,8 +67,7 @@ export async function startMariaDb(version: MariaDbVersion, options: readonly st
   const folder = mkdtempSync(join(tmpdir(), 'shoal-mariadb-'));
   const files = [`--basedir=${base}`, `--datadir=${join(folder, 'data')}`, '--innodb-log-file-size=16M'];
   const common = ['--no-defaults', ...files, `--user=${userInfo().username}`];
-  // With --force, the script does not look up the host's name, for which it needs a program of another package.
-  const accounts = ['--auth-root-authentication-method=normal', '--skip-test-db', '--force'];
+  const accounts = ['--auth-root-authentication-method=normal', '--skip-test-db'];
   const made = spawnSync(join(base, 'bin', 'mariadb-install-db'), [...common, ...accounts]);
   if (made.status !== 0) throw new Error(`mariadb-install-db failed: ${made.error ?? String(made.stderr).slice(-500)}`);
   const [port = 0] = await freePorts(1);

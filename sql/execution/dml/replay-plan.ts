@@ -289,9 +289,9 @@ class EventApplier {
   }
 }
 
-/** Returns the offsets of the STORED generated columns that the source's table has too. */
+/** Returns the offsets of the STORED generated columns that the source logs whenever they change. */
 function sourceStoredGeneratedOffsets(event: ReplayedRows, { table, rules }: RowChanger): readonly number[] {
-  if (rules.generated.length === 0) return [];
+  if (rules.generated.length === 0 || event.omitsGeneratedColumns === true) return [];
   const columns = replicatedColumns(table);
   const shared = columns.slice(0, event.matchColumns(columns).length);
   return shared.filter(({ generated }) => generated?.stored === true).map(({ offset }) => offset);

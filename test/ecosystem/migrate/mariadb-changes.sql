@@ -1,5 +1,6 @@
 -- Changes of mariadb-schema.sql that Shoal must follow.
 UPDATE groups SET rank = 8 WHERE name = 'seventh';
+UPDATE visits SET row = row + id;
 DELETE FROM visits WHERE address = 'fe80::';
 ALTER TABLE groups RENAME COLUMN tags TO labels, ALGORITHM = INSTANT;
 ALTER ONLINE TABLE groups NOWAIT ADD COLUMN IF NOT EXISTS extra JSON, ADD COLUMN IF NOT EXISTS settings JSON, LOCK = NONE;

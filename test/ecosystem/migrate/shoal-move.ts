@@ -39,6 +39,8 @@ export async function moveFromShoal(source: Source, target: Target): Promise<voi
   );
   // The binlog quotes this name, which is no difference.
   await source.connection.query('CREATE PROCEDURE extras.guide(manual INT) SELECT manual + 1');
+  await migrate();
+  await source.connection.query('DROP PROCEDURE extras.guide');
   await source.connection.query('SET GLOBAL tidb_ttl_job_enable = ON');
   await waitUntil('the row has expired', async () => (await rowsOf(source, EXPIRED)).join() === '0');
 
