@@ -30,7 +30,7 @@ const ABSENT_MODULES = new Map([
   ['selfsigned', 'TLS'],
 ]);
 
-/** Files that need a cluster, a helper process or another server, each with the name that other files import from it. */
+/** Files that need a cluster, a helper process or another server, each with the names that other files import from it. */
 const SERVER_FILES = new Map([
   [join(root, 'sql', 'gateway-deployment.ts'), 'openGateway'],
   [join(root, 'sql', 'columnar', 'columnar-replicas.ts'), 'ColumnarReplicas'],
@@ -38,9 +38,12 @@ const SERVER_FILES = new Map([
   [join(root, 'sql', 'offload', 'offload.ts'), 'QueryOffloader'],
   [join(root, 'sql', 'columnar', 'columnar-router.ts'), 'ColumnarRouter'],
   [join(root, 'sql', 'columnar', 'nodes', 'columnar-nodes.ts'), 'ColumnarNodes'],
-  [join(root, 'sql', 'background', 'replica', 'mariadb-source.ts'), 'statementsForMariaDb'],
+  // A replication channel reaches these only once it is connected.
   [join(root, 'sql', 'session', 'replication', 'source', 'source-login.ts'), 'logIn'],
+  [join(root, 'sql', 'session', 'replication', 'source', 'source-defaults.ts'), 'readSourceDefaults'],
   [join(root, 'sql', 'session', 'replication', 'source', 'request-binlog.ts'), 'requestBinlog'],
+  [join(root, 'sql', 'background', 'replica', 'replicated-statement.ts'), 'isSavepoint ReplicatedStatement'],
+  [join(root, 'binlog', 'format', 'compressed-events.ts'), 'payloadEvents inflateFrom'],
 ]);
 
 const UNAVAILABLE = `import { unavailableInBrowser } from ${JSON.stringify(join(root, 'base', 'env', 'unavailable.ts'))};`;
@@ -77,8 +80,11 @@ const browserEnvironment = {
     return (source.startsWith('.') && REPLACED_FILES.get(join(importer, '..', source))) || null;
   },
   load(id) {
-    if (SERVER_FILES.has(id))
-      return `${UNAVAILABLE} export function ${SERVER_FILES.get(id)}() { throw unavailableInBrowser('A cluster or a helper process'); }`;
+    if (SERVER_FILES.has(id)) {
+      const refusal = (name) =>
+        `export function ${name}() { throw unavailableInBrowser('A cluster or a helper process'); }`;
+      return [UNAVAILABLE, ...SERVER_FILES.get(id).split(' ').map(refusal)].join('\n');
+    }
     if (!id.startsWith(VIRTUAL)) return null;
     const name = id.slice(VIRTUAL.length);
     // Only Parquet files and the transactions of a replication source are compressed with it.
