@@ -44,7 +44,8 @@ export function keyBound(value: Datum, from: FieldType, column: FieldType): KeyB
 
 function integerBound(value: Datum, from: FieldType, column: FieldType): KeyBound {
   const low = column.unsigned ? 0n : INT64_MIN;
-  const high = column.unsigned ? UINT64_MAX : INT64_MAX;
+  // The keys of a YEAR are signed.
+  const high = column.unsigned && column.name !== 'year' ? UINT64_MAX : INT64_MAX;
   if (from.class === 'int') {
     if (typeof value === 'number' && value >= 0) return exactBound(value);
     const int = BigInt(value as number | bigint);
