@@ -23,6 +23,7 @@ import {
   geometryWithSystem,
   isAxisOrderSwapped,
   kindName,
+  numberOf,
   numberType,
   pointType,
   requireReferenceSystem,
@@ -128,8 +129,8 @@ const MAX_GEOJSON_DIGITS = 4_294_967_295;
 
 const asGeoJson = defineSpatialFunction('st_asgeojson', [1, 3], jsonType(), (name, value, digits, options) => {
   const { shape, srid } = geometryWithSystem(name, value);
-  const most = digits === undefined ? MAX_GEOJSON_DIGITS : Number(digits);
-  const flags = options === undefined ? 0 : Number(options);
+  const most = digits === undefined ? MAX_GEOJSON_DIGITS : numberOf(digits);
+  const flags = options === undefined ? 0 : numberOf(options);
   if (!(most >= 0 && most <= MAX_GEOJSON_DIGITS)) throw sqlErrors.wrongArguments(name);
   if (!(flags >= 0 && flags <= 7)) throw sqlErrors.wrongArguments(name);
   const members: [string, JsonNode][] = [];
@@ -184,13 +185,10 @@ function encodeGeohash(longitude: number, latitude: number, length: number): str
 }
 
 const geoHash = defineSpatialFunction('st_geohash', [2, 3], spatialTextType(MAX_GEOHASH_LENGTH), (name, ...values) => {
-  const length = Number(values.at(-1));
-  let [longitude, latitude] = [Number(values[0]), Number(values[1])];
-  if (values.length === 2) {
-    const { shape } = geometryOf(name, values[0]);
-    if (shape.kind !== 'point') throw sqlErrors.wrongArguments(name);
-    [longitude, latitude] = shape.at;
-  }
+  const length = numberOf(values.at(-1));
+  const shape = values.length === 2 ? geometryOf(name, values[0]).shape : undefined;
+  if (shape !== undefined && shape.kind !== 'point') throw sqlErrors.wrongArguments(name);
+  const [longitude, latitude] = shape?.at ?? [numberOf(values[0]), numberOf(values[1])];
   if (!(length > 0 && length <= MAX_GEOHASH_LENGTH)) throw spatialErrors.hashArgument('max geohash length', name);
   if (!(Math.abs(longitude) <= 180)) throw spatialErrors.hashArgument('longitude', name);
   if (!(Math.abs(latitude) <= 90)) throw spatialErrors.hashArgument('latitude', name);

@@ -30,6 +30,7 @@ import {
   isGeographic,
   kindName,
   metersPerUnit,
+  numberOf,
   numberType,
   pointType,
   requireCartesianGeometry,
@@ -53,7 +54,7 @@ function defineCoordinateAccessor(name: string, axis: 0 | 1, isGeographic: boole
       if (isGeographic && !system.isGeographic) throw spatialErrors.onlyGeographic(name, srid);
       const index = isGeographic ? axis : system.isSwapped ? 1 - axis : axis;
       if (next === undefined) return at[index] as number;
-      const changed: Position = index === 0 ? [Number(next), at[1]] : [at[0], Number(next)];
+      const changed: Position = index === 0 ? [numberOf(next), at[1]] : [at[0], numberOf(next)];
       const shape: Shape = { kind: 'point', at: changed };
       checkCoordinateRange(name, shape, system);
       return encodeGeometry(srid, shape);
@@ -83,7 +84,7 @@ function defineComponentAccessor(
 ): FunctionDefinition {
   return defineSpatialFunction(name, [count, count], geometryType, (_name, value, number) => {
     const geometry = geometryOf(name, value);
-    const component = componentOf(geometry.shape, Number(number));
+    const component = componentOf(geometry.shape, numberOf(number));
     return component === undefined ? null : encodeGeometry(geometry.srid, component);
   });
 }
@@ -160,7 +161,7 @@ const defineInterpolation = (name: string, isShare: boolean): FunctionDefinition
     const geometry = requireCartesianGeometry(name, value);
     const { points } = requireShapeKind(name, geometry, 'linestring');
     const length = lengthOf(points);
-    const distance = isShare ? Number(amount) * length : Number(amount);
+    const distance = isShare ? numberOf(amount) * length : numberOf(amount);
     if (!(distance >= 0 && distance <= length)) throw sqlErrors.dataOutOfRange('Distance', name);
     return encodeGeometry(geometry.srid, { kind: 'point', at: pointAtDistance(points, distance) });
   });
@@ -175,7 +176,7 @@ const lineInterpolatePoints = defineSpatialFunction(
   (name, value, amount) => {
     const geometry = requireCartesianGeometry(name, value);
     const { points } = requireShapeKind(name, geometry, 'linestring');
-    const share = Number(amount);
+    const share = numberOf(amount);
     const count = share === 0 ? 1 : Math.floor(1 / share);
     if (!(share >= 0 && share <= 1) || count * points.length > MAX_INTERPOLATED_POINTS)
       throw sqlErrors.dataOutOfRange('Distance', name);
@@ -259,8 +260,8 @@ export const spatialPartFunctions: readonly FunctionDefinition[] = [
   }),
   defineSpatialFunction('st_simplify', [2, 2], geometryType, (name, value, distance) => {
     const { shape, srid: id } = requireCartesianGeometry(name, value);
-    if (!(Number(distance) > 0)) throw sqlErrors.wrongArguments(name);
-    return encodeGeometry(id, simplify(shape, Number(distance)));
+    if (!(numberOf(distance) > 0)) throw sqlErrors.wrongArguments(name);
+    return encodeGeometry(id, simplify(shape, numberOf(distance)));
   }),
   defineSpatialFunction('st_swapxy', [1, 1], geometryType, (name, value) => {
     const { shape, srid: id } = geometryOf(name, value);

@@ -33,6 +33,7 @@ import {
   isGeographic,
   kindName,
   metersPerUnit,
+  numberOf,
   numberType,
   requireCartesianGeometry,
   truthType,
@@ -127,7 +128,7 @@ const distanceSphereFunction = defineSpatialFunction(
       throw spatialErrors.notForCartesian(name, `${kindName(a)}, ${kindName(b)}`);
     const { system } = geometryWithSystem(name, left);
     const usual = system.isGeographic ? MEAN_RADIUS : EARTH_RADIUS;
-    const size = radius === undefined ? usual : Number(radius);
+    const size = radius === undefined ? usual : numberOf(radius);
     for (const shape of [a, b]) checkCoordinateRange(name, shape, { ...system, isGeographic: true });
     if (!(size > 0)) throw spatialErrors.radius(name);
     return minimumDistance(from, to, (x, y) => sphereDistance(x, y, size));
@@ -176,7 +177,7 @@ export const spatialRelationFunctions: readonly FunctionDefinition[] = [
   defineSpatialFunction('st_buffer', [2, 5], geometryType, (name, value, amount) => {
     const { shape, srid, system } = geometryWithSystem(name, value);
     if (system.isGeographic && shape.kind !== 'point') throw spatialErrors.notForGeographic(name, kindName(shape));
-    const size = Number(amount);
+    const size = numberOf(amount);
     if (Number.isNaN(size) || (size < 0 && dimensionOf(shape) < 2)) throw sqlErrors.wrongArguments(name);
     if (size === 0) return encodeGeometry(srid, shape);
     return encodeGeometry(

@@ -77,6 +77,14 @@ export function spatialTextType(length: number): ResultTypeRule {
   return ({ options }) => stringType(length, options.collationConnection);
 }
 
+/** Reads a numeric argument. Throws error 1292 for a string that is no number. */
+export function numberOf(value: NonNullDatum | undefined): number {
+  const given = value instanceof Uint8Array ? textOf(value) : value;
+  const number = Number(given);
+  if (typeof given === 'string' && !Number.isFinite(number)) throw sqlErrors.truncatedWrongValue('DOUBLE', given);
+  return number;
+}
+
 /** The offset of the byte order flag, after the SRID. */
 const BYTE_ORDER_OFFSET = 4;
 /** The size of an empty geometry collection. */
@@ -169,7 +177,7 @@ export function metersPerUnit(name: string, { srid }: Geometry, unit: NonNullDat
 const MAX_SRID = 4_294_967_295;
 
 export function sridOf(name: string, value: NonNullDatum | undefined): number {
-  const srid = value === undefined ? 0 : Number(textOf(value));
+  const srid = value === undefined ? 0 : numberOf(value);
   if (!(srid >= 0 && srid <= MAX_SRID)) throw sqlErrors.dataOutOfRange('SRID', name);
   return Math.round(srid);
 }
