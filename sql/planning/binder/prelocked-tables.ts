@@ -4,6 +4,7 @@
  * tables of each trigger and function follow, even if that program never runs.
  */
 
+import { memoized } from '../../../base/index.ts';
 import type { TableInfo } from '../../../engine/index.ts';
 import type {
   BaseTable,
@@ -23,6 +24,21 @@ import { tablesIn } from './updatable-view.ts';
 
 type Event = 'INSERT' | 'UPDATE' | 'DELETE';
 
+type CallOrWrite = Statement | Call;
+
+const CALLS_AND_WRITES: ReadonlySet<unknown> = new Set(['call', 'insert', 'update', 'delete']);
+/** A program is searched once, and not for each statement that may run it. */
+const nodesOfPrograms = new WeakMap<object, readonly CallOrWrite[]>();
+
+function callsAndWritesIn(tree: object): readonly CallOrWrite[] {
+  const found: CallOrWrite[] = [];
+  containsNode(tree, (node) => {
+    if (CALLS_AND_WRITES.has(node.kind)) found.push(node as CallOrWrite);
+    return false;
+  });
+  return found;
+}
+
 /** Returns the table ids, or undefined if no stored program is involved. */
 export function lockedTables(
   statement: object,
@@ -34,9 +50,9 @@ export function lockedTables(
   const visited = new Set<ProgramInfo>();
 
   /** Adds the tables that one program, or the statement itself, writes. Each is added once. */
-  function add(tree: object, defaultDatabase: string): void {
+  function add(nodes: readonly CallOrWrite[], defaultDatabase: string): void {
     const written = new Map<TableInfo, Set<Event>>();
-    containsNode(tree, (node) => {
+    for (const node of nodes) {
       const routine = node.kind === 'call' ? calledRoutine(node as Call, defaultDatabase, schema) : undefined;
       if (routine !== undefined) routines.push(routine);
       for (const [name, ...events] of writesOf(node as Statement)) {
@@ -44,18 +60,21 @@ export function lockedTables(
         if (table === undefined || table.view !== undefined) continue;
         written.set(table, new Set([...(written.get(table) ?? []), ...events]));
       }
-      return false;
-    });
+    }
     tables.push(...written);
   }
 
   function addProgram(program: ProgramInfo): void {
     if (visited.has(program)) return;
     visited.add(program);
-    add(parsedProgram(program).statement.definition, program.database);
+    const { definition } = parsedProgram(program).statement;
+    add(
+      memoized(nodesOfPrograms, definition, () => callsAndWritesIn(definition)),
+      program.database,
+    );
   }
 
-  add(statement, database ?? '');
+  add(callsAndWritesIn(statement), database ?? '');
   // This computes the transitive closure. Tables are processed before routines, which may add further tables.
   for (let table = 0, routine = 0; table < tables.length || routine < routines.length;) {
     const next = tables[table];
