@@ -151,7 +151,12 @@ export { CONDITIONAL_FUNCTIONS, converter } from './expression/cast/cast.ts';
 export { isNarrowing, resolveCast, resolveCollate, resolveConvertUsing } from './expression/cast/explicit-cast.ts';
 export { castNode, castTo, castToOwnDigits } from './expression/cast/implicit-cast.ts';
 export { isBooleanCall } from './expression/cast/json-cast.ts';
-export { isPlaceholder, jsonEqualityKey } from './expression/cast/operand-cast.ts';
+export {
+  castBoundDate,
+  castForTimeComparison,
+  isPlaceholder,
+  jsonEqualityKey,
+} from './expression/cast/operand-cast.ts';
 export { temporalOf } from './expression/cast/temporal-cast.ts';
 export { valueFormatterOf } from './expression/cast/text-of.ts';
 export { asLocalTime, localTimeOperand, localTimeToTimestampBound } from './expression/cast/timestamp-comparison.ts';
@@ -244,7 +249,12 @@ export { type Interval, simpleInterval } from './expression/temporal/interval.ts
 export { hasTurkishCase } from './expression/text/case-mapping.ts';
 export { takeCodePoints } from './expression/text/code-points.ts';
 export { asTruthValue, hasTruthValue, truthOf } from './expression/truth.ts';
-export { aggregateTypes, castToResultColumn, padToCommonScale } from './expression/type-aggregation.ts';
+export {
+  aggregateTypes,
+  castToResultColumn,
+  commonNonStringType,
+  padToCommonScale,
+} from './expression/type-aggregation.ts';
 export {
   type Frame,
   resolveRangeBound,

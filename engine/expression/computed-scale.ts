@@ -6,13 +6,14 @@
  * declared scale when it is converted to text, and wherever MySQL would write it to a temporary table or a sort key.
  * `FieldType.computedScale` marks the expressions that may have extra digits.
  *
- * It also marks those that may have fewer. A parameter is declared with the maximum scale, and what is computed from it
+ * It also marks those that may have fewer. A parameter or user variable is declared with the maximum scale, and what is computed from it
  * is padded to that scale only where extra digits would be rounded away.
  */
 
 import { MAX_DECIMAL_SCALE } from '../types/decimal.ts';
 import { quotientScale } from '../types/decimal-division.ts';
 import { computedScaleOf, type FieldType, withoutComputedScale } from '../types/field-type.ts';
+import { isVariable } from './cast/operand-cast.ts';
 import { type CallExpression, callOf, type Expression } from './expression.ts';
 import { bigintType, withNullable } from './result-types.ts';
 
@@ -65,7 +66,7 @@ export function deriveComputedScale(expression: Expression): Expression {
 function isUnpadded(expression: Expression): boolean {
   if (expression.type.class !== 'decimal' || expression.type.scale < MAX_DECIMAL_SCALE) return false;
   if (hasComputedScale(expression)) return true;
-  if (expression.kind !== 'call') return false;
+  if (expression.kind !== 'call') return isVariable(expression) && expression.kind === 'constant';
   return (
     expression.name === 'to decimal' ||
     (DIGIT_KEEPING_FUNCTIONS.has(expression.name) && expression.args.some(isUnpadded))

@@ -53,10 +53,11 @@ export interface ParameterExpression {
   readonly kind: 'parameter';
   readonly index: number;
   readonly type: FieldType;
-  /** 'marker' for a `?` placeholder, whose type comes from its value. Absent for a parameterized literal. */
-  readonly origin?: 'marker' | 'subquery' | undefined;
-  /** The placeholder stands for a variable of a stored program, which has a declared type. */
-  readonly isVariable?: boolean | undefined;
+  /**
+   * 'marker' for a `?` placeholder, whose type comes from its value, and 'variable' for a variable of a stored program,
+   * which has a declared type. Absent for a parameterized literal.
+   */
+  readonly origin?: 'marker' | 'variable' | 'subquery' | undefined;
   /** The value is assigned to a column, and may be any literal except a float. `type` holds only if it is a string. */
   readonly isAnyLiteral?: boolean | undefined;
   /** The value comes from a subquery that the statement must run first, each time that it assigns the value. */

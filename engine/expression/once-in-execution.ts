@@ -28,6 +28,7 @@ export function memoizePerExecution<T>(
 function collectMutableParameterSlots(expressions: readonly Expression[], slots: number[]): void {
   for (const expression of expressions) {
     if (expression.kind === 'call') collectMutableParameterSlots(expression.args, slots);
-    else if (expression.kind === 'parameter' && expression.origin !== 'marker') slots.push(expression.index);
+    else if (expression.kind === 'parameter' && expression.origin !== 'marker' && expression.origin !== 'variable')
+      slots.push(expression.index);
   }
 }

@@ -38,7 +38,7 @@ export function aggregateTypes(
   const values = expressions.filter((expression) => expression.type.class !== 'null');
   const nullable = expressions.some((expression) => expression.type.nullable || expression.type.class === 'null');
   if (values.length === 0) return { type: nullType() };
-  const nonString = aggregateNonStrings(values.map((value) => value.type));
+  const nonString = commonNonStringType(values.map((value) => value.type));
   if (nonString !== undefined) return { type: withNullable(nonString, nullable) };
   const { collation, coercibility } = aggregateCollations(values, operation, options, false);
   const lengthOf = collation.charset === 'binary' ? byteLength : textLength;
@@ -49,7 +49,8 @@ export function aggregateTypes(
   return { type: withNullable(isLarge ? { ...type, name } : type, nullable), coercibility };
 }
 
-function aggregateNonStrings(types: readonly FieldType[]): FieldType | undefined {
+/** Returns undefined if the common type is a string. */
+export function commonNonStringType(types: readonly FieldType[]): FieldType | undefined {
   const [first] = types as [FieldType, ...FieldType[]];
   if (types.every((type) => isNumeric(type.class))) return aggregateNumbers(types);
   if (types.every((type) => isTemporal(type.class))) return aggregateTemporals(types);

@@ -13,6 +13,8 @@ export interface ResultColumn {
   readonly type: FieldType;
   /** For a string literal with invalid bytes, whose `type` is binary, the string type that it was meant to have. */
   readonly meantAs?: FieldType;
+  /** The value is a variable of a stored program, and is displayed like a column of a table. */
+  readonly isVariable?: true;
   /** MySQL's field flags beyond what the type says: PRI_KEY, UNIQUE_KEY, MULTIPLE_KEY, AUTO_INCREMENT, NO_DEFAULT_VALUE, ON_UPDATE_NOW. */
   readonly flags: number;
 }

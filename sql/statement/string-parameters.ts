@@ -22,6 +22,10 @@ export const PARAMETER_TYPES = {
 interface Spelling {
   /** 'signed' and 'unsigned' are digits without a minus sign, up to the limit of that BIGINT. */
   readonly number: 'signed' | 'unsigned' | 'decimal' | 'double' | undefined;
+  /** It begins with numbers and separators, as a date or a time does. */
+  readonly isTemporal: boolean;
+  /** It has a year, and a month and a day that are not zero. */
+  readonly hasDate: boolean;
   readonly hasDateAndTime: boolean;
   readonly beginsLikeJson: boolean;
 }
@@ -30,11 +34,19 @@ interface Spelling {
 const MAX_SPELLING_LENGTH = 512;
 const DIGITS = /^\s*\+?(\d+)\s*$/;
 const NUMBER = /^\s*[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][+-]?\d+)?\s*$/;
+const TEMPORAL = /^\s*-?\d+[-/.: ]\d/;
+const DATE = /^\s*\d+[-/.]0?[1-9]\d?[-/.]0?[1-9]/;
 const DATE_AND_TIME = /^\s*(?:\d+\D\d+\D\d+[\sT]+\d|\d{12})/;
 const JSON_START = /^\s*(?:[[{"]|(?:true|false|null|-?(?:0|[1-9]\d*)(?:\.\d+)?)\s*$)/;
 const SAFE_DIGITS = 18;
 const MAX_INTEGER_DIGITS = PARAMETER_TYPES.decimal.length - PARAMETER_TYPES.decimal.scale;
-const NO_STRING: Spelling = { number: undefined, hasDateAndTime: false, beginsLikeJson: false };
+const NO_STRING: Spelling = {
+  number: undefined,
+  isTemporal: false,
+  hasDate: false,
+  hasDateAndTime: false,
+  beginsLikeJson: false,
+};
 
 function spellingOf(value: Datum | undefined): Spelling {
   if (typeof value !== 'string' && !(value instanceof Uint8Array)) return NO_STRING;
@@ -42,6 +54,8 @@ function spellingOf(value: Datum | undefined): Spelling {
   const text = typeof start === 'string' ? start : String.fromCharCode(...start);
   return {
     number: value.length > MAX_SPELLING_LENGTH ? undefined : numberIn(text),
+    isTemporal: TEMPORAL.test(text),
+    hasDate: DATE.test(text),
     hasDateAndTime: DATE_AND_TIME.test(text),
     beginsLikeJson: typeof value === 'string' && JSON_START.test(text),
   };
@@ -55,28 +69,58 @@ function numberIn(text: string): Spelling['number'] {
   return (parseDecimalPrefix(text).value?.integerDigits ?? 0) > MAX_INTEGER_DIGITS ? 'double' : 'decimal';
 }
 
+/**
+ * What an expression does with a parameter.
+ * - 'arithmetic': it computes with it, so a number beside a date or time stays a number.
+ * - 'result': it compares it, and may return it.
+ * - 'branch': it may return it. 'printed': the same, and the result is read as a string.
+ * - 'limit': it compares it with a column, for which a day such as February 31 has its place in the order.
+ * - 'null-safe': `<=>` compares it, so an invalid value must not become NULL.
+ * - 'argument': a function converts it to one type.
+ * - 'moment': a function accepts a time, a date, or both.
+ */
+export type ParameterRole =
+  'operand' | 'arithmetic' | 'result' | 'branch' | 'printed' | 'limit' | 'null-safe' | 'argument' | 'moment';
+
 /** A place where a parameter is used. */
 export interface ParameterUse {
   readonly index: number;
   /** One of `PARAMETER_TYPES`. */
   readonly context: FieldType;
-  /** In arithmetic, a number beside a date or time stays a number. */
-  readonly isArithmetic: boolean;
+  readonly role: ParameterRole;
 }
 
 /**
- * An invalid number or date gets the type of its context, whose cast reports it. Returns undefined for plain text beside
- * JSON, which stays a string.
+ * An invalid number or date gets the type of its context, whose cast reports it. Returns undefined if the parameter
+ * stays a string, as plain text beside JSON does.
  */
-function typeFor({ context, isArithmetic }: ParameterUse, spelling: Spelling): FieldType | undefined {
-  const { signed, unsigned, decimal, double, date, datetime, json } = PARAMETER_TYPES;
+function typeFor({ context, role }: ParameterUse, spelling: Spelling): FieldType | undefined {
+  const { signed, unsigned, decimal, double, json } = PARAMETER_TYPES;
   const { number } = spelling;
   if (context === json) return spelling.beginsLikeJson ? json : undefined;
-  if (isArithmetic && number !== undefined && isTemporal(context.class)) return number === 'signed' ? signed : decimal;
-  if (context === date) return spelling.hasDateAndTime ? datetime : date;
+  if (isTemporal(context.class)) return temporalTypeFor(context, role, spelling);
+  if (role === 'printed' && number === undefined) return undefined;
+  if (role === 'argument') {
+    // The function's own conversion would cut off a fraction, where MySQL rounds it.
+    const isExact = number === undefined || number === 'signed' || context.class !== 'int';
+    return isExact ? undefined : PARAMETER_TYPES[number];
+  }
   if (context !== signed && context !== unsigned && context !== decimal) return context;
   if (number === 'double') return double;
   return number === 'decimal' || (number === 'unsigned' && context === signed) ? decimal : context;
+}
+
+function temporalTypeFor(context: FieldType, role: ParameterRole, spelling: Spelling): FieldType | undefined {
+  const { signed, decimal, date, datetime, time } = PARAMETER_TYPES;
+  const { number, hasDate, hasDateAndTime } = spelling;
+  if (role === 'arithmetic' && number !== undefined) return number === 'signed' ? signed : decimal;
+  if (role === 'arithmetic' && !spelling.isTemporal) return undefined;
+  if (role === 'arithmetic' && hasDate) return hasDateAndTime ? datetime : date;
+  // Nothing can be added to a date with zero parts, which the function reports for a string.
+  if (role === 'moment' && context !== time && !hasDate && number === undefined) return undefined;
+  if (context === date) return hasDateAndTime ? datetime : date;
+  if (context === time && role === 'argument') return hasDate ? datetime : undefined;
+  return context === time && role === 'moment' && hasDateAndTime ? datetime : context;
 }
 
 /** Types the string parameters of one plan. It keeps no value, because the plan may be cached. */

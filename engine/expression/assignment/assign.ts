@@ -32,6 +32,8 @@ export interface AssignmentOptions {
   readonly refusesNull?: boolean;
   /** Whether packed floats for a VECTOR raise a note if they would be read back as text. */
   readonly notesPackedFloats?: boolean;
+  /** Whether CHAR and BINARY targets get a ZEROFILL number without its padding, as they do in MySQL's statements. */
+  readonly dropsZerofill?: boolean;
 }
 
 /** Returns the value to store. `row` is the 1-based row number within the statement, for messages. */
@@ -64,6 +66,8 @@ function assignment(from: FieldType, to: FieldType, options: AssignmentOptions):
   // These columns get the number of a BIT value, while TEXT and BLOB columns get its bytes.
   if (from.name === 'bit' && /^(var)?(char|binary)$|^(date|time)/.test(to.name))
     return assignment(fieldTypes.bigint({ unsigned: true }), to, options);
+  if (from.zerofill && options.dropsZerofill === true && /^(var)?(char|binary)$/.test(to.name))
+    return assignment({ ...from, zerofill: false }, to, options);
   switch (to.class) {
     case 'int':
       if (to.name === 'bit') return assignBit(from);

@@ -107,6 +107,7 @@ function convertsWithoutWarning(source: Expression): boolean {
   }
   if (source.kind === 'call')
     return CONDITIONAL_FUNCTIONS.has(source.name) || OTHER_NO_WARNING_FUNCTIONS.has(source.name);
+  if (source.kind === 'parameter') return source.origin === 'variable' && /(text|blob)$/.test(source.type.name);
   if (source.kind !== 'column' || source.name === 'group_concat') return false;
   return (
     source.name === 'min' ||

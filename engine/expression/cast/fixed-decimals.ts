@@ -10,6 +10,7 @@ import { isNumeric } from '../functions/type-groups.ts';
 import { binaryCollation, doubleType, NOT_FIXED_DECIMALS, withNullable } from '../result-types.ts';
 import { type Converter, castDefinition } from './cast.ts';
 import { castTo, conversionNode } from './implicit-cast.ts';
+import { isPlaceholder } from './operand-cast.ts';
 
 const FUNCTION_NAME = 'in fixed digits';
 
@@ -38,7 +39,7 @@ export function fixedDecimalOperands(
 /** A placeholder takes the decimals of a FLOAT, which could otherwise equal hardly any of its values. */
 function commonDecimals(args: readonly Expression[], hasFloat: boolean): number {
   const decimals = args.map((arg) => {
-    if (hasFloat && arg.kind === 'parameter' && arg.origin === 'marker' && arg.isVariable !== true) return 0;
+    if (hasFloat && isPlaceholder(arg)) return 0;
     return isNumeric(arg.type.class) ? arg.type.scale : NOT_FIXED_DECIMALS;
   });
   return Math.max(...decimals);

@@ -20,7 +20,7 @@ import { nodeFromRowFunction } from '../compiled-node.ts';
 import type { FunctionDefinition, ResolveOptions } from '../definition.ts';
 import { reportDataError, reportTruncated } from '../diagnostics.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
-import { callOf, type Expression } from '../expression.ts';
+import { callOf, type Expression, type ParameterExpression } from '../expression.ts';
 import { IMMUTABLE } from '../function-traits.ts';
 import { isTextual } from '../functions/type-groups.ts';
 import { jsonGroupKey } from '../json/group-key-json.ts';
@@ -53,7 +53,9 @@ export function isRuntimeConstant(expression: Expression): boolean {
 }
 
 /** Returns whether the expression is a `?` placeholder, which takes the type of the other operand. */
-export function isPlaceholder(expression: Expression): boolean {
+export function isPlaceholder(
+  expression: Expression,
+): expression is ParameterExpression & { readonly origin: 'marker' } {
   return expression.kind === 'parameter' && expression.origin === 'marker';
 }
 
@@ -61,8 +63,19 @@ const VARIABLE_COERCIBILITY = 2;
 
 /** Returns whether the expression is a user variable, or a variable of a stored program. Both keep their own type. */
 export function isVariable(expression: Expression): boolean {
-  if (expression.kind === 'parameter') return expression.isVariable === true;
+  if (expression.kind === 'parameter') return expression.origin === 'variable';
+  if (expression.kind === 'call') return expression.name === '@';
   return expression.kind === 'constant' && expression.coercibility === VARIABLE_COERCIBILITY;
+}
+
+/**
+ * Returns whether a comparison converts the expression to the type of the column beside it. A variable and the result of
+ * a subquery are data, and compare as columns do.
+ */
+export function isConvertibleOperand(expression: Expression): boolean {
+  if (isVariable(expression) || (expression.kind === 'parameter' && expression.origin === 'subquery')) return false;
+  if (expression.kind === 'call') return expression.args.length > 0 && expression.args.every(isConvertibleOperand);
+  return expression.kind !== 'column';
 }
 
 /**
@@ -145,6 +158,35 @@ export function castForDateComparison(expression: Expression, beside: FieldType,
 }
 
 const BEFORE_ALL_DATES = new DateTime(-1, 0);
+
+/**
+ * Converts a string that is bound to a placeholder. Like a stored date, it may be zero or have zero parts in any
+ * sql_mode. In a 'limit', every month has 31 days. An invalid date is NULL, or, if 'null-safe', equal to no date.
+ */
+export function castBoundDate(expression: Expression, type: FieldType, use: BoundDateUse): Expression {
+  return callOf(`bound date ${use}`, [expression], withNullable(type, true));
+}
+
+const BOUND_DATE_USES = ['value', 'limit', 'null-safe'] as const;
+type BoundDateUse = (typeof BOUND_DATE_USES)[number];
+
+function defineBoundDateCast(use: BoundDateUse): FunctionDefinition {
+  return castDefinition(`bound date ${use}`, ({ args, type }): Converter => {
+    const text = valueFormatterOf(args[0]!.type);
+    return (context, value) => {
+      const { allowInvalidDates, timeTruncateFractional: cutsFraction } = context.sqlMode;
+      const invalidDates = use !== 'value' || allowInvalidDates;
+      const date = textToDateTime(context, text(value), {
+        zeroDate: true,
+        zeroInDate: true,
+        invalidDates,
+        cutsFraction,
+      });
+      if (date === null) return use === 'null-safe' ? BEFORE_ALL_DATES : null;
+      return type.name === 'date' ? date.dateOnly() : date;
+    };
+  });
+}
 
 /**
  * Converts a fixed number that is compared with a DATE or DATETIME. A number that is not a valid date keeps its numeric
@@ -359,6 +401,7 @@ export const operandCastFunctions: readonly FunctionDefinition[] = [
     if (time === undefined) return text;
     return statementDateTime(context).dateOnly().plus(0, time.value)?.toString(6) ?? null;
   }),
+  ...BOUND_DATE_USES.map(defineBoundDateCast),
   exactNumberFunction,
   exactDoubleCast,
   yearComparisonCast,

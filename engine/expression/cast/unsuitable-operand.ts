@@ -71,11 +71,12 @@ function isTemporalColumn(expression: Expression): expression is ColumnExpressio
 
 /** A placeholder does not count, because it takes the type of the other operand. */
 function isString(expression: Expression): boolean {
-  return expression.type.class === 'string' && (isVariable(expression) || !isPlaceholder(expression));
+  return expression.type.class === 'string' && !isPlaceholder(expression);
 }
 
 function readsColumn(expression: Expression): boolean {
-  return expression.kind === 'call' ? expression.args.some(readsColumn) : expression.kind === 'column';
+  if (expression.kind === 'column' || isVariable(expression)) return true;
+  return expression.kind === 'call' && expression.args.some(readsColumn);
 }
 
 /** The largest number that is a date without a time of day. */

@@ -5,7 +5,7 @@
 
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import { canonicalInt, INT64_MAX, INT64_MIN, type Int, UINT64_MAX } from '../../types/datum.ts';
-import type { Decimal } from '../../types/decimal.ts';
+import { type Decimal, MAX_DECIMAL_SCALE } from '../../types/decimal.ts';
 import { divideDecimals } from '../../types/decimal-division.ts';
 import { type FieldType, paddedScaleOf } from '../../types/field-type.ts';
 import { castTo } from '../cast/implicit-cast.ts';
@@ -149,7 +149,9 @@ const divide = defineArithmetic('/', (call) => {
   if (call.type.class === 'real') {
     return (context, x: number, y: number) => (y === 0 ? divisionByZero(context) : checkedReal(context, call, x / y));
   }
-  const increment = call.type.scale - precisionOf(call.args[0]!.type).scale;
+  const declared = call.type.scale - precisionOf(call.args[0]!.type).scale;
+  // A parameter or a user variable is declared with the maximum scale, but its value may have no fraction at all.
+  const increment = call.type.scale === MAX_DECIMAL_SCALE ? Math.max(declared, 1) : declared;
   return (context, x: Decimal, y: Decimal) => {
     if (y.coefficient === 0) return divisionByZero(context);
     return checkedDecimal(context, call, divideDecimals(x, y, call.type, Math.max(increment, 0)));
@@ -216,8 +218,7 @@ const integerDivide = immutableBinary('div', {
 /** Returns true for a constant whose negation may not fit a BIGINT. A parameter's value is not known yet. */
 function exceedsBigint(expression: Expression, options: ResolveOptions): boolean {
   // A variable of a stored program overflows, like a column.
-  if (expression.kind === 'parameter')
-    return expression.type.unsigned && isPlaceholder(expression) && expression.isVariable !== true;
+  if (expression.kind === 'parameter') return expression.type.unsigned && isPlaceholder(expression);
   if (expression.kind === 'constant') return expression.value === INT64_MIN;
   if (expression.kind !== 'call' || !isRuntimeConstant(expression)) return false;
   const value = options.evaluateNumber?.(expression);

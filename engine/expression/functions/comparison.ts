@@ -20,6 +20,7 @@ import { fixedDecimalOperands } from '../cast/fixed-decimals.ts';
 import { castNode, castTo, convertToCollation } from '../cast/implicit-cast.ts';
 import { castComparedText } from '../cast/lossless-cast.ts';
 import {
+  castBoundDate,
   castForDateComparison,
   castForIntegerComparison,
   castForTimeComparison,
@@ -29,8 +30,8 @@ import {
   castNumberToTime,
   castToExactNumber,
   exceedsDoublePrecision,
-  hasSubquery,
   isBigintBesideDouble,
+  isConvertibleOperand,
   isPlaceholder,
   isRuntimeConstant,
   isVariable,
@@ -110,17 +111,17 @@ function comparisonClass(expression: Expression) {
   return typeClass === 'enum' || typeClass === 'set' ? 'int' : numericClassOf(expression);
 }
 
-function isSubquery(expression: Expression): boolean {
-  return expression.kind === 'parameter' && expression.origin === 'subquery';
-}
-
 /** The result of MIN or MAX over a YEAR column does not count, because it is a plain number. */
 function isYearColumn(expression: Expression): boolean {
-  return expression.kind === 'column' && expression.type.name === 'year' && expression.type.zerofill;
+  return (
+    (expression.kind === 'column' || isVariable(expression)) &&
+    expression.type.name === 'year' &&
+    expression.type.zerofill
+  );
 }
 
-function isTimeColumn({ kind, type }: Expression): boolean {
-  return kind === 'column' && type.class === 'time';
+function isTimeColumn(expression: Expression): boolean {
+  return (expression.kind === 'column' || isVariable(expression)) && expression.type.class === 'time';
 }
 
 function temporalComparisonType(left: Expression, right: Expression, required?: DateRules): ComparisonType | undefined {
@@ -129,12 +130,13 @@ function temporalComparisonType(left: Expression, right: Expression, required?: 
   if (isTemporal(a) && isTemporal(b)) {
     if (a === b) return a === 'time' ? 'time' : 'datetime';
     const [time, date] = a === 'time' ? [left, right] : [right, left];
-    return time.kind === 'column' && isRuntimeConstant(date) && !isSubquery(date) ? 'time' : 'datetime';
+    return time.kind === 'column' && isConvertibleOperand(date) ? 'time' : 'datetime';
   }
   const [temporal, other] = isTemporal(a) ? [left, right] : [right, left];
   const meeting = temporal.type.class as 'datetime' | 'time';
   // A string is read as a time only if it is compared with a column.
   if (meeting === 'time' && temporal.kind !== 'column' && isTextual(other.type.class)) return 'text';
+  if (isVariable(other)) return !isTextual(other.type.class) ? undefined : meeting === 'datetime' ? meeting : 'text';
   if (temporal.kind === 'constant' && isNumeric(other.type.class)) return undefined;
   if (other.kind === 'constant') return constantComparisonType(temporal.type, meeting, other, required);
   if (isTextual(other.type.class)) return meeting === 'datetime' || isRuntimeConstant(other) ? meeting : 'text';
@@ -189,10 +191,10 @@ function castOperand(
     case 'datetime':
       if (type.class === 'datetime') return expression;
       if (isNumeric(type.class)) return castNumberToDate(expression, date);
-      if (!textual || (isPlaceholder(expression) && !isVariable(expression)))
-        return castNode(expression, datetimeType(6));
-      // The result of a subquery is data, so an invalid date in it is no mistake in the statement.
-      return strict && isRuntimeConstant(expression) && !hasSubquery(expression) && !isPlaceholder(expression)
+      if (!textual) return castNode(expression, datetimeType(6));
+      if (isPlaceholder(expression)) return castBoundDate(expression, datetimeType(6), 'value');
+      // An invalid date in data is no mistake in the statement.
+      return strict && isConvertibleOperand(expression)
         ? castLiteralToDate(expression, date)
         : castForDateComparison(expression, date, options);
     case 'time':
@@ -229,7 +231,7 @@ function castToComparableTypes(
 function isConvertibleToYear(expression: Expression): boolean {
   const { class: typeClass } = expression.type;
   if (isPlaceholder(expression)) return typeClass === 'datetime';
-  return isRuntimeConstant(expression) && !hasSubquery(expression) && !['json', 'null', 'time'].includes(typeClass);
+  return isConvertibleOperand(expression) && !['json', 'null', 'time'].includes(typeClass);
 }
 
 /**

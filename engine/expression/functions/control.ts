@@ -9,7 +9,7 @@ import { type FieldType, paddedScaleOf } from '../../types/field-type.ts';
 import { fieldTypes } from '../../types/field-types.ts';
 import { castJsonToText, castNode, castTo, castToText, fractionalSecondsPrecision } from '../cast/implicit-cast.ts';
 import { castComparedText } from '../cast/lossless-cast.ts';
-import { castForDateComparison, dateStringWithFallback } from '../cast/operand-cast.ts';
+import { castForDateComparison, dateStringWithFallback, isPlaceholder } from '../cast/operand-cast.ts';
 import { coercibilityOf } from '../collation-aggregation.ts';
 import { comparatorOf } from '../compare.ts';
 import { type CompiledNode, nodeFromRowFunction, type RowFunction, vectorizeVariadic } from '../compiled-node.ts';
@@ -107,7 +107,7 @@ const nullIf = defineControlFlow({
   maxArgs: 2,
   resolve: ([value, other], options) => {
     // In NULLIF(?, ''), the placeholder is compared as a string even if a date is bound to it.
-    const isBoundDate = value!.kind === 'parameter' && value!.origin === 'marker' && value!.type.class === 'datetime';
+    const isBoundDate = isPlaceholder(value!) && value!.type.class === 'datetime';
     const compared = isBoundDate && other!.type.class === 'string' ? castToText(value!, other!.type.collation) : value!;
     const isEqual = compareExpressions('=', compared, other!, options);
     // As with IF, a member of an ENUM or SET becomes a string.

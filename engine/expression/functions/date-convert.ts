@@ -82,7 +82,7 @@ const timeFormat = scalar({
   traits: IMMUTABLE,
   args: ['time', 'text'],
   result: formatResultType,
-  evaluate: (_context, value, format) => formatTime(value, format),
+  evaluate: (_context, value, format) => (format === '' ? null : formatTime(value, format)),
 });
 
 function formatTypeOf(format: Expression | undefined): FieldType {
@@ -147,7 +147,7 @@ const fromUnixTime: FunctionDefinition = {
     }
     return vectorizeBinary(traits, args[0]!, args[1]!, (context, seconds: Decimal, format: string) => {
       const value = fromUnixSeconds(context, seconds, 6);
-      return value === null ? null : formatDateTime(value, format, context);
+      return value === null || format === '' ? null : formatDateTime(value, format, context);
     });
   },
 };

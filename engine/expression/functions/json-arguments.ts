@@ -110,7 +110,8 @@ type QuotingFunction = 'json_quote' | 'json_unquote';
 /** JSON_QUOTE and JSON_UNQUOTE take character strings only. A value of another type is refused unless it is NULL. */
 export function requireText(argument: Expression, functionName: QuotingFunction): Expression {
   // A string function of nothing but NULL has a binary type, and no value to refuse.
-  if (argument.kind === 'parameter' || coercibilityOf(argument) === 6) return argument;
+  if ((argument.kind === 'parameter' && argument.origin !== 'variable') || coercibilityOf(argument) === 6)
+    return argument;
   if (['string', 'null', 'enum', 'set'].includes(argument.type.class)) return argument;
   if (!argument.type.nullable && argument.type.class !== 'bytes') throw refusalOf(argument, functionName);
   return conversionNode(`${functionName} refusal`, argument, stringType(0, jsonCollation));

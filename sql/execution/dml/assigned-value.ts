@@ -62,7 +62,7 @@ export function assignedValue(
   let assign = assigners.get(key);
   if (assign === undefined) {
     const assignerFor = (from: FieldType): ColumnAssigner =>
-      columnAssigner(from, column, { isHexLiteral, refusesNull, notesPackedFloats: true });
+      columnAssigner(from, column, { isHexLiteral, refusesNull, notesPackedFloats: true, dropsZerofill: true });
     assign = isAnyLiteral ? literalAssigner(type, assignerFor) : assignerFor(type);
     assigners.set(key, assign);
   }
@@ -139,7 +139,7 @@ export function hasExpressionDefault(column: ColumnInfo): boolean {
 }
 
 function assignerCacheKey(type: FieldType, isHex: boolean): string {
-  return `${type.name}/${type.vector && (type.vector.format ?? 'vector')}/${type.unsigned}/${type.length}/${type.scale}/${type.collation.name}/${type.collation.stored === undefined}/${isHex}`;
+  return `${type.name}/${type.vector && (type.vector.format ?? 'vector')}/${type.unsigned}/${type.zerofill}/${type.length}/${type.scale}/${type.collation.name}/${type.collation.stored === undefined}/${isHex}`;
 }
 
 function compileValue(item: Expression): CompiledExpression['evaluateRow'] {

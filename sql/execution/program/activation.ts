@@ -73,8 +73,8 @@ export class ProgramCallFrame {
   }
 
   valuesOf(variables: readonly Variable[]): TypedValue[] {
-    return variables.map(({ slot, sentType, isUntyped }) => ({
-      type: isUntyped === true ? (this.types[slot] ?? sentType) : sentType,
+    return variables.map(({ slot, type, isUntyped }) => ({
+      type: isUntyped === true ? (this.types[slot] ?? type) : type,
       value: this.values[slot] ?? null,
     }));
   }

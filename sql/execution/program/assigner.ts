@@ -12,7 +12,7 @@ export function variableAssigner(target: {
   return (from) => {
     if (assign === undefined || from !== known) {
       known = from;
-      assign = columnAssigner(from, { name: target.name, type: target.type, table: '' });
+      assign = columnAssigner(from, { name: target.name, type: target.type, table: '' }, { dropsZerofill: true });
     }
     return assign;
   };

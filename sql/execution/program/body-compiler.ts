@@ -11,14 +11,7 @@ import { compileSql } from './body-sql.ts';
 import type { HandledCondition, Handler, HandlerScope } from './conditions.ts';
 import { Cursor } from './cursor.ts';
 import type { BodySql } from './program-host.ts';
-import {
-  NameScope,
-  type Names,
-  type TriggerRows,
-  type Variable,
-  widenedVariableType,
-  withPlaceholders,
-} from './variable-names.ts';
+import { NameScope, type Names, type TriggerRows, type Variable, withPlaceholders } from './variable-names.ts';
 
 /** A jump target. Its position is filled in when it is known. */
 export interface JumpTarget {
@@ -105,7 +98,7 @@ export class BodyCompiler {
   }
 
   #allocateVariable(declared: Pick<Variable, 'name' | 'type' | 'isUntyped'>): Variable {
-    const variable = { ...declared, slot: this.#variables.length, sentType: widenedVariableType(declared.type) };
+    const variable = { ...declared, slot: this.#variables.length };
     this.#variables.push(variable);
     return variable;
   }

@@ -3,7 +3,7 @@
  * its block and in nested ones. The parser reads variables as column references, which this module replaces.
  */
 
-import { type FieldType, fieldTypes, sqlErrors, type TableInfo } from '../../../engine/index.ts';
+import { type FieldType, sqlErrors, type TableInfo } from '../../../engine/index.ts';
 import {
   type ColumnReference,
   type Expression,
@@ -19,31 +19,8 @@ export interface Variable {
   readonly name: string;
   readonly type: FieldType;
   readonly slot: number;
-  /** The widened type with which the variable is passed to statements. */
-  readonly sentType: FieldType;
   /** The variable has the type of its last assigned value. See `Activation.types`. */
   readonly isUntyped?: boolean | undefined;
-}
-
-/**
- * Widens a type as MySQL does: small integers to INT, INT to BIGINT, and fixed-length strings to variable-length ones.
- */
-export function widenedVariableType(type: FieldType): FieldType {
-  const { unsigned, length, collation } = type;
-  switch (type.name) {
-    case 'tinyint':
-    case 'smallint':
-    case 'mediumint':
-      return { ...fieldTypes.int({ unsigned }), nullable: true };
-    case 'int':
-      return { ...fieldTypes.bigint({ unsigned }), nullable: true };
-    case 'char':
-      return { ...fieldTypes.varchar(length, collation), nullable: true };
-    case 'binary':
-      return { ...fieldTypes.varbinary(length), nullable: true };
-    default:
-      return type;
-  }
 }
 
 export class NameScope {

@@ -43,6 +43,7 @@ import type { BoundFrom, BoundQuery, QueryBlock } from './block.ts';
 import { evaluateNumber } from './literal-arithmetic.ts';
 import type { MergedView } from './merged-view.ts';
 import { addOperandCheck } from './operand-checks.ts';
+import type { PlaceholderCall } from './parameter-types.ts';
 import type { Relation, ScopeColumn } from './scope.ts';
 import { containsStoredCall } from './stored-calls.ts';
 import { StatementStringChecks } from './string-checks.ts';
@@ -169,8 +170,8 @@ export class BindContext {
   write: object | undefined;
   /** Whether a `?` has been bound. */
   hasPlaceholders = false;
-  /** The calls whose type depends on their context, such as `? + ?`. Each has a function that binds it for a type. */
-  untypedCalls: WeakMap<Expression, (type: FieldType) => Expression> | undefined;
+  /** The calls whose placeholders depend on the context of the call, such as `? + ?`. */
+  placeholderCalls: WeakMap<Expression, PlaceholderCall> | undefined;
   /** Whether a call of a stored function has been bound, in the statement or in one of its views. */
   hasStoredCalls = false;
   /** The number of enclosing expressions that may skip their operands, such as IF and OR. */

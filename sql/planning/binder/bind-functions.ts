@@ -40,7 +40,7 @@ import {
   collationForCharset,
   fractionalSecondsPrecision,
 } from './column-type.ts';
-import { inferTypeFromCast } from './parameter-types.ts';
+import { inferTypeFromCast, inferTypeFromCollate } from './parameter-types.ts';
 import { tableOfOrigin } from './result-columns.ts';
 import { isStoredCall } from './stored-calls.ts';
 import { inexactOrder } from './string-checks.ts';
@@ -234,7 +234,7 @@ function bindCollate(binder: ExpressionBinder, node: ast.CollateExpression): Exp
   const { strings, isInView, environment } = binder.context;
   if (hasInexactOrder(collation) && strings.isEnabled && !isInView)
     environment.checks?.set(collation.name, (statement) => refuseUnlessReplayed(statement, inexactOrder(collation)));
-  const operand = binder.bind(node.operand);
+  const operand = inferTypeFromCollate(binder.context, binder.bind(node.operand));
   const own = operand.type.collation;
   // MySQL meets a mix inside the operand before it finds that the collation does not suit it.
   if (own.charset !== collation.charset) strings.requireExact(operand, own);

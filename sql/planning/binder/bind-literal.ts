@@ -5,7 +5,6 @@
  */
 
 import {
-  asNullable,
   type Charset,
   type Collation,
   type ConstantExpression,
@@ -19,7 +18,6 @@ import {
   findCharset,
   findCollation,
   isNumeric,
-  isTextual,
   NO_ROW,
   notNull,
   padToCodeUnits,
@@ -44,6 +42,7 @@ import { argumentsOf } from '../plan/expressions.ts';
 import type { BindContext } from './bind-context.ts';
 import { requireCharset } from './column-type.ts';
 import { type LiteralMode, takesFractionDigits } from './literal-mode.ts';
+import { parameterOf } from './parameter-types.ts';
 
 const MAX_SIGNED = 9223372036854775807n;
 
@@ -79,20 +78,7 @@ function inSessionZone(value: string, type: FieldType, context: BindContext): Ex
 function bindPlaceholder(node: ast.ParameterMarker, context: BindContext, use: LiteralUse): Expression {
   context.useLiteral(node.index, use);
   context.hasPlaceholders = true;
-  const given = context.environment.parameterTypes[node.index];
-  if (node.isVariable === true && given !== undefined) {
-    const coercibility = isTextual(given.class) ? 2 : undefined;
-    return {
-      kind: 'parameter',
-      index: node.index,
-      type: asNullable(given),
-      origin: 'marker',
-      isVariable: true,
-      coercibility,
-    };
-  }
-  const type = placeholderType(given, context);
-  return { kind: 'parameter', index: node.index, type: asNullable(type), origin: 'marker' };
+  return parameterOf(context, node);
 }
 
 function useOf(node: SlotLiteral, context: BindContext, mode: LiteralMode, negative: boolean): LiteralUse {
@@ -168,14 +154,6 @@ export function callWithLiterals(context: BindContext, name: string, args: reado
 function isParameterisable(node: LiteralNode): boolean {
   if (node.kind === 'integer' || node.kind === 'decimal' || node.kind === 'float') return true;
   return node.kind === 'string' && node.charset === undefined && node.bytes === undefined && !node.national;
-}
-
-/** A string parameter has the connection's character set, even if it came from a user variable with another one. */
-function placeholderType(type: FieldType | undefined, { environment }: BindContext): FieldType {
-  const { collationConnection } = environment;
-  if (type === undefined) return fieldTypes.varchar(65_535, collationConnection);
-  const isOther = type.class === 'string' && type.collation.name !== collationConnection.name;
-  return isOther ? fieldTypes.varchar(type.length, collationConnection) : type;
 }
 
 const signedOperandType = fieldTypes.bigint();

@@ -111,6 +111,7 @@ export interface OutputColumn {
   readonly isExtreme?: boolean | undefined;
   /** For a literal with invalid bytes, the string type that it was meant to have. */
   readonly meantAs?: FieldType | undefined;
+  readonly isVariable?: boolean | undefined;
 }
 
 export interface BoundFrom {

@@ -68,6 +68,7 @@ export function finishSelect(end: SelectTail, rows: PlanWithPendingApplies): Bou
       origin,
       isExtreme,
       meantAs: expression.kind === 'constant' ? expression.meantAs : undefined,
+      isVariable: expression.kind === 'parameter' && expression.origin === 'variable',
     }),
   );
   if (end.distinct) return { plan: distinctRows(end, child, visible), output };

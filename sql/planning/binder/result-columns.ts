@@ -84,7 +84,7 @@ export function resultColumns(output: readonly OutputColumn[], environment: Plan
 }
 
 function resultColumn(output: OutputColumn): ResultColumn {
-  const { column, name, table, origin, meantAs } = output;
+  const { column, name, table, origin, meantAs, isVariable } = output;
   return {
     database: origin?.database ?? '',
     table,
@@ -94,5 +94,6 @@ function resultColumn(output: OutputColumn): ResultColumn {
     type: origin?.width === undefined ? column.type : { ...column.type, length: origin.width },
     flags: origin?.flags ?? 0,
     ...(meantAs !== undefined && { meantAs }),
+    ...(isVariable === true && { isVariable }),
   };
 }

@@ -121,7 +121,7 @@ export class StatementStringChecks implements StringChecks {
       return { collation, coercibility: 2 };
     const sources = leaves.filter((leaf) => coercibilityOf(leaf) === 2);
     const isOfVariables =
-      sources.length > 0 && sources.every((leaf) => leaf.kind === 'parameter' && leaf.isVariable === true);
+      sources.length > 0 && sources.every((leaf) => leaf.kind === 'parameter' && leaf.origin === 'variable');
     if (coercibility !== 2 || !isOfVariables || !collation.name.endsWith('_ci')) return undefined;
     return { collation: this.#statement.collationConnection, coercibility: 4 };
   }

@@ -8,6 +8,7 @@ import type { Expression } from '../../../parser/index.ts';
 import type { Session } from '../state/session.ts';
 
 const NULL_VALUE: TypedValue = { value: null, type: fieldTypes.null() };
+const MAX_SIGNED = 2n ** 63n - 1n;
 const BIGINT = fieldTypes.bigint();
 const UNSIGNED = fieldTypes.bigint({ unsigned: true });
 
@@ -30,7 +31,7 @@ export function literalValue(session: Session, expression: Expression): TypedVal
         type: fieldTypes.varchar(expression.value.length, session.state.collationConnection),
       };
     case 'integer':
-      return { value: expression.value, type: typeof expression.value === 'bigint' ? UNSIGNED : BIGINT };
+      return { value: expression.value, type: expression.value > MAX_SIGNED ? UNSIGNED : BIGINT };
     case 'decimal':
       return decimalValue(expression.text, false);
     case 'float':
@@ -57,6 +58,8 @@ export function literalValue(session: Session, expression: Expression): TypedVal
 
 function signedLiteralValue(operator: string, operand: Expression): TypedValue | undefined {
   if (operator !== '-') return undefined;
+  // A number below the range of BIGINT is a DECIMAL.
+  if (operand.kind === 'integer' && operand.value > MAX_SIGNED + 1n) return decimalValue(operand.text, true);
   if (operand.kind === 'integer') return { value: canonicalInt(-BigInt(operand.value)), type: BIGINT };
   if (operand.kind === 'decimal') return decimalValue(operand.text, true);
   return operand.kind === 'float' ? { value: -operand.value, type: fieldTypes.double() } : undefined;

@@ -4,6 +4,7 @@ import {
   type Datum,
   type FieldType,
   fieldTypes,
+  findCollation,
   jsonCollation,
   systemCollation,
   type TypedValue,
@@ -15,15 +16,30 @@ const BIGINT = fieldTypes.bigint();
 const UNSIGNED = fieldTypes.bigint({ unsigned: true });
 const DOUBLE = fieldTypes.double();
 const TEXT = fieldTypes.varchar(1024, systemCollation);
+/** ASCII gives way to the character set of any string that it meets. */
+const TEMPORAL_TEXT = fieldTypes.varchar(26, findCollation('ascii_general_ci'));
 const JSON_TEXT = fieldTypes.longtext(jsonCollation);
 
 export const UNSET_USER_VARIABLE: TypedValue = { value: null, type: fieldTypes.varchar(0) };
 
-/** Converts a value for a user variable. BIT and YEAR values become numbers, and JSON becomes its text. */
+/** Converts a value for a user variable, which holds only integers, decimals, doubles and strings. */
 export function userVariableOf({ value, type }: TypedValue): TypedValue {
   if (value === null) return UNSET_USER_VARIABLE;
-  if (type.class === 'json') return { value: valueFormatterOf(type)(value), type: JSON_TEXT };
-  return { value, type: type.name === 'bit' || type.name === 'year' ? UNSIGNED : type };
+  const asText = (textType: FieldType): TypedValue => ({ value: valueFormatterOf(type)(value), type: textType });
+  switch (type.class) {
+    case 'json':
+      return asText(JSON_TEXT);
+    case 'datetime':
+    case 'time':
+      return asText(TEMPORAL_TEXT);
+    case 'enum':
+    case 'set':
+      return asText(fieldTypes.longtext(type.collation));
+    case 'real':
+      return { value, type: DOUBLE };
+    default:
+      return { value, type: type.name === 'bit' || type.name === 'year' ? UNSIGNED : type };
+  }
 }
 
 /** Flags and signed numbers are BIGINT, sizes BIGINT UNSIGNED, everything else text. */

@@ -36,9 +36,11 @@ export function encodedColumns(columns: readonly ResultColumn[], results: Result
   return encoded;
 }
 
-/** ZEROFILL applies only to table columns. Computed values, even MIN and MAX, are plain numbers. */
-function displayType({ type, table }: ResultColumn): FieldType {
-  return type.zerofill && table === '' && type.name !== 'year' ? { ...type, zerofill: false } : type;
+/** ZEROFILL applies only to table columns and variables. Computed values, even MIN and MAX, are plain numbers. */
+function displayType({ type, table, isVariable }: ResultColumn): FieldType {
+  return type.zerofill && table === '' && isVariable !== true && type.name !== 'year'
+    ? { ...type, zerofill: false }
+    : type;
 }
 
 function encodeDefinitions(columns: readonly ResultColumn[], results: ResultCharset | undefined): Buffer {
