@@ -56,7 +56,21 @@ export class Filters {
     if (choices.once(5)) return sql`${column.sql} ${not}BETWEEN ${value()} AND ${value()}`;
     if (column.kind === 'text' && choices.once(4))
       return sql`${column.sql} ${not}LIKE ${parameter(() => choices.of(PATTERNS))}`;
-    return sql`${column.sql} ${choices.of(OPERATORS)} ${value()}`;
+    const isComputed = column.kind === 'moment' && choices.once(5);
+    return sql`${column.sql} ${choices.of(OPERATORS)} ${isComputed ? this.#computedMoment() : value()}`;
+  }
+
+  /** The result of these functions depends on the type that their argument has. */
+  #computedMoment(): Piece {
+    const choices = this.#choices;
+    const moment = parameter(() => localLiteral(drawInstant(choices, this.#zone), this.#zone));
+    return choices.of([
+      sql`${moment} - INTERVAL 90 MINUTE`,
+      sql`${moment} + INTERVAL 1 DAY`,
+      sql`DATE(${moment})`,
+      sql`TIMESTAMP(DATE(${moment}), TIME(${moment}))`,
+      sql`TIMESTAMP('2020-01-01', TIMEDIFF(${moment}, DATE(${moment}) + INTERVAL 0 SECOND))`,
+    ]);
   }
 
   /** Most values occur in the column. The others may lie outside its type. */

@@ -1,6 +1,6 @@
 /**
- * Runs a statement in a stored procedure, with its values in variables. A string variable has the coercibility of a
- * column, so the reference reads that value from a column of the same type.
+ * Runs a statement in a stored procedure with its values in variables, or in a trigger with its values in NEW. A string
+ * variable has the coercibility of a column, so the reference reads that value from a column of the same type.
  */
 
 import type { Answer, Server } from '../answers.ts';
@@ -13,6 +13,11 @@ const STRING_TYPES = [
   'VARBINARY(300)',
 ];
 const TEMPORAL = /^'-?\d+[-:]\d/;
+/** A string that every sql_mode lets a DATETIME variable hold. */
+const PLAIN_DATE = /^'[1-9]\d{3}-(?!00)\d\d-(?!00)\d\d(?: \d\d:\d\d:\d\d(?:\.\d{1,6})?)?'$/;
+/** Beside a TIME column, only a literal is converted, so the variable must be a TIME. */
+const PLAIN_TIME = /^'-?\d+:\d\d:\d\d(?:\.\d{1,6})?'$/;
+const CHANGE = /^(UPDATE|DELETE|INSERT|REPLACE) /;
 
 /** Joins the values of a statement, which are the same with and without a BATCH clause. */
 function parameterText(part: Piece | string): string {
@@ -30,6 +35,8 @@ function stringTypeOf(literal: string, statement: Piece): number | undefined {
 function variableTypeOf(literal: string, statement: Piece): string | undefined {
   if (literal === 'NULL') return undefined;
   if (literal.startsWith("X'")) return 'VARBINARY(300)';
+  if (PLAIN_TIME.test(literal)) return 'TIME(6)';
+  if (PLAIN_DATE.test(literal) && parameterText(statement).length % 3 > 0) return 'DATETIME(6)';
   if (literal.startsWith("'")) return STRING_TYPES[stringTypeOf(literal, statement) ?? 0];
   if (literal.includes('e')) return 'DOUBLE';
   if (literal.includes('.')) return `DECIMAL(40, ${literal.length - literal.indexOf('.') - 1})`;
@@ -46,24 +53,55 @@ async function runSteps(server: Server, steps: readonly string[], last: string):
   return answer.outcome === undefined ? answer : { ...answer, outcome: answer.outcome.replace(/ .*/, '') };
 }
 
+interface Program {
+  readonly body: string;
+  /** The names and types of the variables. */
+  readonly declarations: readonly string[];
+  readonly values: readonly string[];
+}
+
+function programOf(statement: Piece, prefix: string): Program {
+  const values: string[] = [];
+  const declarations: string[] = [];
+  const body = mapParameters(statement, (literal) => {
+    const type = variableTypeOf(literal, statement);
+    if (type === undefined) return literal;
+    const name = `argument${values.push(literal)}`;
+    declarations.push(`${name} ${type}`);
+    return prefix + name;
+  });
+  return { body: print(body), declarations, values };
+}
+
+type Runner = (statement: Piece, isRepeated?: boolean) => Promise<Answer>;
+
 /** The procedure is kept for a repeated statement, so that its plan runs with other values. */
-export function procedureRunner(server: Server): (statement: Piece, isRepeated?: boolean) => Promise<Answer> {
+export function procedureRunner(server: Server): Runner {
   let created: string | undefined;
   return async (statement, isRepeated = false) => {
-    const values: string[] = [];
-    const parameters: string[] = [];
-    const body = mapParameters(statement, (literal) => {
-      const type = variableTypeOf(literal, statement);
-      if (type === undefined) return literal;
-      const name = `argument${values.push(literal)}`;
-      parameters.push(`${name} ${type}`);
-      return name;
-    });
-    const create = `CREATE PROCEDURE p(${parameters.join(', ')}) ${print(body)}`;
+    const { body, declarations, values } = programOf(statement, '');
+    const create = `CREATE PROCEDURE p(${declarations.join(', ')}) ${body}`;
     const steps = isRepeated && create === created ? [] : ['DROP PROCEDURE IF EXISTS p', create];
     const answer = await runSteps(server, steps, `CALL p(${values.join(', ')})`);
     created = answer.error === undefined ? create : undefined;
     return answer;
+  };
+}
+
+/** A trigger returns no rows, so it runs only changes, and a procedure runs the other statements. */
+export function triggerRunner(server: Server): Runner {
+  const inProcedure = procedureRunner(server);
+  return async (statement) => {
+    if (!CHANGE.test(print(statement))) return inProcedure(statement);
+    const { body, declarations, values } = programOf(statement, 'NEW.');
+    const steps = [
+      'DROP TABLE IF EXISTS fired',
+      `CREATE TABLE fired (${['fired_id INT', ...declarations].join(', ')})`,
+      `CREATE TRIGGER fire AFTER INSERT ON fired FOR EACH ROW BEGIN ${body}; SET @changed = ROW_COUNT(); END`,
+    ];
+    const answer = await runSteps(server, steps, `INSERT INTO fired VALUES (${['1', ...values].join(', ')})`);
+    if (answer.error !== undefined) return answer;
+    return { ...answer, outcome: (await server.run('SELECT @changed')).rows[0]?.[0] ?? '' };
   };
 }
 

@@ -4,10 +4,10 @@
  */
 
 import { OPTIMIZER_RULES } from '../../../sql/planning/plan/optimizer-rules.ts';
-import { type Answer, openServer, type Server } from '../answers.ts';
+import { type Answer, openServer, type PreparingServer, type Server } from '../answers.ts';
 import { openOverColumns } from '../over-columns.ts';
 import { mapParameters, type Piece, print } from '../piece.ts';
-import { procedureRunner, runWithStringsInColumns } from './programs.ts';
+import { procedureRunner, runWithStringsInColumns, triggerRunner } from './programs.ts';
 
 export interface Variant {
   readonly name: string;
@@ -37,14 +37,23 @@ export async function openVariants(url: string): Promise<Variants> {
     disabledRules,
     run: (statement) => server.run(print(statement)),
   });
-  const overRows = async (name: string): Promise<Server> => {
+  const overRows = async (name: string): Promise<PreparingServer> => {
     const server = await openServer(name, url);
     await server.run("SET tidb_isolation_read_engines = 'tikv'");
     return server;
   };
   // Some rules apply only to columnar replicas, so each engine runs half of the time with one rule switched off.
   const noneOrOne = OPTIMIZER_RULES.flatMap((rule) => ['', rule]);
-  const [reference, program] = [await overRows('reference'), await overRows('program')];
+  const reference = await overRows('reference');
+  const inProgram = async (name: string, runner: typeof procedureRunner): Promise<Variant> => {
+    const server = await overRows(name);
+    return {
+      ...variant(server, ['']),
+      run: runner(server),
+      runReference: (statement) => runWithStringsInColumns(reference, statement),
+    };
+  };
+  const binary = await overRows('binary protocol');
   return {
     reference: variant(reference, [OPTIMIZER_RULES.join()], 'plain'),
     twins: [
@@ -52,12 +61,26 @@ export async function openVariants(url: string): Promise<Variants> {
       variant(await overRows('rows'), noneOrOne),
       asPrepared(variant(await overRows('prepared'), [''])),
       {
-        ...variant(program, ['']),
-        run: procedureRunner(program),
-        runReference: (statement) => runWithStringsInColumns(reference, statement),
+        ...variant(binary, ['']),
+        run: (statement) => executeWithStrings(binary, statement),
+        runReference: (statement) => reference.execute(print(statement), []),
       },
+      await inProgram('procedure', procedureRunner),
+      await inProgram('trigger', triggerRunner),
     ],
   };
+}
+
+/** Binds strings, dates and exact numbers as strings, as most drivers do. */
+function executeWithStrings(server: PreparingServer, statement: Piece): Promise<Answer> {
+  const values: (string | null)[] = [];
+  const text = mapParameters(statement, (literal) => {
+    const [, string, number] = /^(?:'([^'\\]*)'|(-?\d+(?:\.\d+)?)|NULL)$/.exec(literal) ?? [];
+    if (literal !== 'NULL' && string === undefined && number === undefined) return literal;
+    values.push(string ?? number ?? null);
+    return '?';
+  });
+  return server.execute(print(text), values);
 }
 
 /** Executes each statement while another database is the current one. */
