@@ -125,6 +125,7 @@ export const CI = [
     INSTALLS,
   ),
   script('fuzz-columns', 1, 'fuzz diff --columns --statements 1000 --seed 1', INSTALLS),
+  script('sweep-sample', 1.5, 'test:sweep', { ...INSTALLS, env: sample(20) }),
   script('fuzz-cache', 1, 'fuzz cache --statements 3000 --seed 1'),
   script('equivalence', 2, 'fuzz equivalence --statements 2500 --seed 2'),
   script('chaos', 2, 'test:chaos --rounds 15 --seed 20'),
@@ -261,6 +262,7 @@ export const SOAK = [
   ...['cluster', 'cached', 'no-shortcuts', 'spilling', 'helper', 'columns-small', 'columns-spilling'].map((mode) =>
     corpus(mode, 5),
   ),
+  script('sweep', 20, 'test:sweep', INSTALLS),
   timed('fuzz-columns-long', 10, 'fuzz diff --columns', INSTALLS),
   timed('fuzz-cache-nodes', 10, 'fuzz cache --nodes'),
   timed('fuzz-engines', 10, 'fuzz plans --engines'),
