@@ -33,6 +33,9 @@ const ABSENT_MODULES = new Map([
 /** Files that need a cluster, a helper process or another server, each with the names that other files import from it. */
 const SERVER_FILES = new Map([
   [join(root, 'sql', 'gateway-deployment.ts'), 'openGateway'],
+  // Only db.listen(), db.mysql2 and db.import() use the MySQL protocol.
+  [join(root, 'sql', 'protocol', 'mysql', 'connection.ts'), 'Connection'],
+  [join(root, 'sql', 'protocol', 'mysql', 'transport.ts'), 'Transport'],
   [join(root, 'sql', 'columnar', 'columnar-replicas.ts'), 'ColumnarReplicas'],
   [join(root, 'sql', 'columnar', 'columnar-queries.ts'), 'ColumnarQueries'],
   [join(root, 'sql', 'offload', 'offload.ts'), 'QueryOffloader'],
