@@ -94,7 +94,7 @@ test('the dashboard shows the idle session that blocks a lock request, and a log
   await page.getByRole('dialog').getByLabel('Password').press('Enter');
   await dashboard.button('Kill').press('Enter');
   await waited;
-  await page.getByText('No statement is waiting for a row lock').waitFor();
+  await page.getByText('No statement is waiting for a lock').waitFor();
 });
 
 test('digests, slow queries and errors of another gateway are listed, with plans', async () => {
