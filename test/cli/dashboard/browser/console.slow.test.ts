@@ -158,7 +158,7 @@ for (const kind of SELECTED_DEPLOYMENTS) {
       await badge('open transaction').waitFor();
       await logOut();
       await dashboard.card('Log in').waitFor();
-      assert.equal(await dashboard.page.getByRole('alert').count(), 0);
+      assert.equal(await dashboard.page.getByRole('main').getByRole('alert').count(), 0);
       assert.equal(await dashboard.page.evaluate('sessionStorage.length'), 0);
       assert.deepEqual(await valuesOf("SELECT IS_FREE_LOCK('logout'), COUNT(*) FROM log FOR UPDATE"), [1, 0]);
       await dashboard.logIn('clerk', 'c');

@@ -77,7 +77,11 @@ export class DashboardPage {
     const form = this.page.locator('form.login:visible');
     await form.getByLabel('User').fill(user);
     await form.getByLabel('Password').fill(password);
-    await this.button('Log in', form).click();
+    const [response] = await Promise.all([
+      this.page.waitForResponse(/api\/login/),
+      this.button('Log in', form).click(),
+    ]);
+    if (!response.ok()) assert.fail(`the login failed: ${await response.text()}`);
     await form.waitFor({ state: 'hidden' });
   }
 }

@@ -2,8 +2,11 @@
 
 import assert from 'node:assert/strict';
 import { type Connection, createConnection } from 'mysql2/promise';
+import { untilReplicated } from '../../../support/cluster-view.ts';
 import { startNodes } from '../../../support/node-cluster.ts';
 import { startServer } from '../../../support/server-process.ts';
+
+const REPLICATION_LIMIT_MS = 180_000;
 
 export const DEPLOYMENTS = ['one server', 'three nodes'] as const;
 /** `SHOAL_TEST_DEPLOYMENT` selects one of them, for a short run. */
@@ -38,7 +41,13 @@ export class Deployment {
       const { url, sqlPort, statusPort, child, stop } = await startServer();
       return new Deployment([serverOf(url, sqlPort, statusPort, (signal) => child.kill(signal))], stop);
     }
-    const { gateways, stop } = await startNodes(3);
+    const cluster = await startNodes(3);
+    const { gateways, stop } = cluster;
+    // Until then, leaders move, and the cluster would not survive the death of a node.
+    await untilReplicated(cluster, 3, REPLICATION_LIMIT_MS).catch(async (error: unknown) => {
+      await stop();
+      throw error;
+    });
     const servers = gateways.map((node) =>
       serverOf(node.url, node.sqlPort, node.statusPort, (signal) => node.signal(signal)),
     );
