@@ -138,6 +138,7 @@ export async function runParameters(trial: Trial): Promise<void> {
     };
     for (let again = 0; again < EXECUTIONS_PER_STATEMENT; again++) {
       const bindings = drawBindings(choices, sql, operand);
+      if (isChange && choosesBesideDouble(sql, operand, bindings)) continue;
       const values = bindings.map(({ wire }) => wire);
       const { ours: shoal, theirs: mysql } = trial.servers;
       const [ours, theirs] = await Promise.all([execute(shoal, sql, values), execute(mysql, sql, values)]);
@@ -148,6 +149,13 @@ export async function runParameters(trial: Trial): Promise<void> {
       );
     }
   }
+}
+
+/** MySQL rounds the column's own value if the other branch is a floating-point parameter. */
+function choosesBesideDouble(sql: string, operand: ColumnType | undefined, bindings: readonly Binding[]): boolean {
+  const isWide = operand?.values.some((value) => isNumeric(operand.kind) && value.length > DOUBLE_DIGITS) === true;
+  const chooses = /COALESCE|IF|CASE|GREATEST|LEAST/.test(sql.replace(/ WHERE .*/, ''));
+  return isWide && chooses && bindings.some(({ shown }) => /^(DOUBLE|FLOAT)/.test(shown));
 }
 
 function drawLiteral(choices: Choices, { kind, values }: ColumnType): string {

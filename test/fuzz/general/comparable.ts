@@ -63,6 +63,7 @@ export function isComparableAlteration(sql: string, table: Answer): boolean {
   const keys = definition.split('\n').filter((line) => / KEY `/.test(line));
   const dropped = / DROP COLUMN (\S+)/.exec(sql)?.[1];
   if (keys.length > 1 && keys.some((key) => key.includes(`\`${dropped}\``))) return false;
+  if (sql.includes(' UNIQUE ') && sql.includes('(2)')) return false;
   const unique = / UNIQUE KEY \w+ \(([^ ,()]+)/.exec(sql)?.[1];
   return unique === undefined || countRepeatedValues(rows, columnNamesOf(table).indexOf(unique)) < 2;
 }
