@@ -6,12 +6,14 @@
 
 import {
   canonicalInt,
-  type DateTime,
+  DateTime,
   type Datum,
   Decimal,
+  daysInMonth,
   type FieldType,
   INT64_MAX,
   INT64_MIN,
+  MICROS_PER_DAY,
   UINT64_MAX,
 } from '../../../engine/index.ts';
 
@@ -29,6 +31,7 @@ export function keyBound(value: Datum, from: FieldType, column: FieldType): KeyB
   if (column.class === 'int') return integerBound(value, from, column);
   if (column.class === 'decimal') return decimalBound(value, from, column);
   if (column.class === 'datetime' && (value as DateTime).date < 0) return { kind: 'below' };
+  if (column.name === 'timestamp') return timestampBound(value as DateTime);
   if (column.class === 'real')
     return exactBound(from.class === 'decimal' ? (value as Decimal).toNumber() : Number(value));
   // The next two cases are used only for equality. A string that is not a member maps to 0, the index of ENUM's empty
@@ -40,6 +43,16 @@ export function keyBound(value: Datum, from: FieldType, column: FieldType): KeyB
     return text === undefined ? { kind: 'below' } : exactBound(text);
   }
   return exactBound(value);
+}
+
+/** Keys hold instants, and a day that is not in the calendar has none. It lies just after the last day before it. */
+function timestampBound(value: DateTime): KeyBound {
+  const { year, month, day } = value;
+  if (year === 0 || (!value.hasZeroPart && day <= daysInMonth(year, month))) return exactBound(value);
+  const before = month === 0 || day === 0 ? month - 1 : month;
+  const [lastYear, lastMonth] = before < 1 ? [year - 1, 12] : [year, before];
+  const lastDay = DateTime.of(lastYear, lastMonth, daysInMonth(lastYear, lastMonth));
+  return { kind: 'value', floor: lastDay.withMicros(MICROS_PER_DAY - 1), exact: false };
 }
 
 function integerBound(value: Datum, from: FieldType, column: FieldType): KeyBound {
