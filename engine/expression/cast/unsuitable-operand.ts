@@ -60,8 +60,11 @@ export function checkTimeBounds([value, ...bounds]: readonly Expression[], optio
 export function checkDecimalOperands(args: readonly Expression[], options: ResolveOptions): void {
   const text = args.find(isString);
   if (text === undefined || !args.some((arg) => arg.type.class === 'decimal' && readsColumn(arg))) return;
+  // A TEXT variable becomes a DOUBLE without a warning, whatever it holds.
+  const isSilent = text.kind === 'parameter' && text.origin === 'variable' && text.type.name.endsWith('text');
   options.checkAtStart?.(text, (context, value) => {
-    if ((value as string).trim() === '') reportTruncated(context, 'DECIMAL', value as string);
+    const isInvalid = (value as string).trim() === '' || (isSilent && Number.isNaN(Number(value)));
+    if (isInvalid) reportTruncated(context, 'DECIMAL', value as string);
   });
 }
 
