@@ -76,7 +76,7 @@ function limitedTo(
 const ANY = /./;
 const unpredicted = (): boolean => true;
 const ZERO_PARTS = /^0000|-00$|^10:00:00$/;
-const asOtherSourceOrRejected = (trial: Trial): boolean => isAsOtherSource(trial) || isRejected(trial);
+const DATE_FUNCTION = /DAY|DATE|WEEK|TO_SECONDS|TIMESTAMP|CONVERT_TZ|INTERVAL/;
 
 /** `README.md` gives the reason for each. */
 export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
@@ -130,7 +130,8 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
     [/^(day|began|stamp|opens) \+|^§ - (day|began|stamp|opens)/],
     [ANY, /^(|18446744073709551615)$/],
   ]),
-  limitedTo('parameter', 'first-branch', [[/, label, §\)|^COALESCE\(IF/]], asOtherSourceOrRejected),
+  limitedTo('parameter', 'first-branch', [[/, label, §\)|^COALESCE\(IF/]]),
+  limitedTo('parameter', 'first-branch', [[/^COALESCE\(IF\(0, opens/, /^(?!\d{4}-)/]], isRejected),
   limitedTo(
     'parameter',
     'other-kind',
@@ -146,9 +147,22 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
     unpredicted,
   ),
   limitedTo('parameter', 'iso-time', [[/TIME/, /^2024-01-05T/]], unpredicted),
-  limitedTo('parameter', 'zero-parts', [[ANY, ZERO_PARTS]], asOtherSourceOrRejected),
-  limitedTo('parameter', 'month-end', [[/day|began|stamp/, /^2024-02-31$/]], unpredicted),
-  limitedTo('parameter', 'string-as-time', [[/TIME|HOUR|MINUTE|SECOND|opens NOT IN/]], asOtherSourceOrRejected),
+  limitedTo(
+    'parameter',
+    'zero-parts',
+    [[DATE_FUNCTION, ZERO_PARTS]],
+    (trial) => isAsOtherSource(trial) || isRejected(trial),
+  ),
+  limitedTo(
+    'parameter',
+    'month-end',
+    [[/day|began|stamp/, /^2024-02-31$/]],
+    ({ form, ours, theirs }) =>
+      form.text.startsWith('(') ||
+      (form.role === 'condition' && isSame(ours(undefined, 'where'), theirs(undefined, 'where'))),
+  ),
+  limitedTo('parameter', 'string-as-time', [[/TIME|HOUR|MINUTE|SECOND|opens NOT IN/]]),
+  limitedTo('parameter', 'string-as-time', [[/^opens NOT IN/]], isRejected),
   limitedTo('parameter', 'string-as-document', [[/JSON|doc|^ST_|^LINESTRING|^GEOM|^REGEXP_(LIKE|INSTR)|^INET6_NTOA/]]),
   limitedTo('user variable', 'user-variable-type', [
     [ANY, /^(NULL|1\.5)$/],

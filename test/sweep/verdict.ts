@@ -39,6 +39,7 @@ export function judge(tested: Case, ours: Answers, theirs: Answers): string {
     theirs: (source = tested.source, clause) => theirs(variantOf(tested, source, clause)),
   };
   const isVariable = tested.source === 'variable' || tested.source === 'NEW';
-  if (isVariable && tested.form.role !== 'assignment') return 'failed';
+  const isRefused = typeof ours(tested) === 'number' && typeof theirs(tested) === 'number';
+  if (isVariable && !isRefused && tested.form.role !== 'assignment') return 'failed';
   return KNOWN_DIFFERENCES.find(({ holds }) => holds(trial))?.name ?? 'failed';
 }
