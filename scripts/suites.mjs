@@ -101,7 +101,7 @@ export const CI = [
   files('dashboard', 2.5, ['dashboard/browser/', ...except(['playground'])], {
     alone: true,
     installs: true,
-    env: { SHOAL_TEST_DEPLOYMENT: 'three nodes' },
+    env: { TEST_DEPLOYMENT: 'three nodes' },
   }),
   script('cdc', 2.5, 'test:ecosystem cdc mysql-gtid debezium canal --seed 1'),
   script('package', 4.5, 'test:package', { testsManual: true }),

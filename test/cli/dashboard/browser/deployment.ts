@@ -9,9 +9,9 @@ import { startServer } from '../../../support/server-process.ts';
 const REPLICATION_LIMIT_MS = 180_000;
 
 export const DEPLOYMENTS = ['one server', 'three nodes'] as const;
-/** `SHOAL_TEST_DEPLOYMENT` selects one of them, for a short run. */
+/** `TEST_DEPLOYMENT` selects one of them, for a short run. */
 export const SELECTED_DEPLOYMENTS = DEPLOYMENTS.filter(
-  (kind) => kind === (process.env['SHOAL_TEST_DEPLOYMENT'] ?? kind),
+  (kind) => kind === (process.env['TEST_DEPLOYMENT'] ?? kind),
 );
 
 /** A process that serves SQL and the dashboard. */
