@@ -24,7 +24,10 @@ export async function gatewayDetails<Details>(
     reports: all.flatMap(({ instance, details }) =>
       details === undefined ? [] : [[instance, details as Details] as const],
     ),
-    unreported: all.flatMap(({ instance, details }) => (details === undefined ? instance : [])),
+    unreported: [
+      ...all.flatMap(({ instance, details }) => (details === undefined ? instance : [])),
+      ...gateways.lostGateways(),
+    ],
   };
 }
 

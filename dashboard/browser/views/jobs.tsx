@@ -2,6 +2,7 @@
 
 import type { BackupJob, BinlogBackup, ColumnarJob, Jobs as Data, DdlJob, Status } from '../../reports/api.ts';
 import { bytes, count, duration, plural, timestampText } from '../format.ts';
+import { FAILURE_COLUMNS } from '../parts/failures.tsx';
 import { Await, Badge, Card, Empty, Meter, type Tone, ViewHead } from '../parts/layout.tsx';
 import { type Column, column, numeric, Table, wideColumn } from '../parts/table.tsx';
 import { useView } from '../server.ts';
@@ -93,6 +94,18 @@ function timeColumns<Job extends Pick<DdlJob, 'startedMs' | 'finishedMs'>>(nowMs
   ];
 }
 
+/** A change that fails before it begins to run online leaves no job, so these come from the errors of statements. */
+function FailedChanges() {
+  const { failures = [] } = useView('statements', 10_000, { filter: '' }).data ?? {};
+  const changes = failures.filter(({ digest }) => /^(ALTER|CREATE|DROP|RENAME|TRUNCATE) /.test(digest ?? ''));
+  if (changes.length === 0) return null;
+  return (
+    <Card title="Failed DDL statements" note="among the latest errors of the running gateways">
+      <Table columns={FAILURE_COLUMNS} rows={changes} keyOf={({ id }) => id} empty={null} />
+    </Card>
+  );
+}
+
 function JobLists({
   data: { ddl, backups, binlogBackup, columnar },
   nowMs,
@@ -108,6 +121,7 @@ function JobLists({
   );
   return (
     <>
+      <FailedChanges />
       <Card title="Schema changes" note="the latest 30, running ones first">
         <Table<DdlJob>
           columns={[

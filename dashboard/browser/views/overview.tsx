@@ -1,9 +1,18 @@
 /** The present load, the graphs, the ways to connect and the largest tables. */
 
 import { type GraphName, type History, LARGEST_TABLES, type Status, type TableSize } from '../../reports/api.ts';
-import { bytes, compactNumber, count, decimal, duration, type Format, percent, seconds } from '../format.ts';
+import { bytes, compactNumber, count, decimal, duration, type Format, percent, plural, seconds } from '../format.ts';
 import { Graph } from '../parts/graph.tsx';
-import { Await, Card, CopyButton, Empty, LabeledValueList, TimeSpanSelector, ViewHead } from '../parts/layout.tsx';
+import {
+  Await,
+  Card,
+  CopyButton,
+  Empty,
+  LabeledValueList,
+  TimeSpanSelector,
+  Unreported,
+  ViewHead,
+} from '../parts/layout.tsx';
 import { numeric, Table, wideColumn } from '../parts/table.tsx';
 import { useView } from '../server.ts';
 import { useSpanMinutes } from '../state.ts';
@@ -44,6 +53,17 @@ function Tiles({ status: { load, members, nodes } }: { readonly status: Status }
       : ['Processes up', `${up} of ${members.length}`],
   ] as const;
   return <LabeledValueList kind="tiles" facts={tiles.map(([name, value]) => [name, isKnown ? value : '–'])} />;
+}
+
+/** Statements that hang make no process unhealthy, and complete no query that a graph could show. */
+function LockWaitNotice() {
+  const waits = useView('activity', 10_000).data?.counts.waits ?? 0;
+  if (waits === 0) return null;
+  return (
+    <p class="notice">
+      Waiting for a lock: <a href="#activity">{plural(waits, 'statement')}</a>
+    </p>
+  );
 }
 
 function Graphs({ history: { timesMs, graphs }, status }: { readonly history: History; readonly status: Status }) {
@@ -142,6 +162,12 @@ export function Overview({ status }: { readonly status: Status }) {
         <TimeSpanSelector />
       </ViewHead>
       <Tiles status={status} />
+      <LockWaitNotice />
+      <Unreported
+        addresses={status.members.flatMap(({ role, state, address }) =>
+          role === 'gateway' && state === 'Down' ? address : [],
+        )}
+      />
       {isNew && connectAndTables}
       <Await view={history}>{(data) => <Graphs history={data} status={status} />}</Await>
       {!isNew && connectAndTables}

@@ -3,9 +3,9 @@
 import { useRef } from 'preact/hooks';
 import type { Digest, FailedStatement, SlowQuery, StatementText } from '../../reports/api.ts';
 import { count, decimal, digestText, duration, timestampText } from '../format.ts';
+import { FAILURE_COLUMNS, OTHER_DIGESTS } from '../parts/failures.tsx';
 import {
   Await,
-  Badge,
   Card,
   Choice,
   Dialog,
@@ -23,7 +23,6 @@ import { useView } from '../server.ts';
 import { linkTo, openInConsole, useRoute, useSetting } from '../state.ts';
 
 const INTERVAL_MS = 10_000;
-const OTHER_DIGESTS = '(statements beyond the limit on digests)';
 const ENABLE_SLOW_LOG = 'SET GLOBAL slow_query_log = ON, GLOBAL long_query_time = 0.3;';
 const TABS = [
   ['statements', 'Digests'],
@@ -190,14 +189,6 @@ function SlowQueries({ filter }: ListProps) {
 }
 
 function Failures({ filter }: ListProps) {
-  const cell = ({ statement, digest, errno, message }: FailedStatement) => (
-    <>
-      <code class="clamped">{statement ?? digest ?? OTHER_DIGESTS}</code>
-      <p class="reason">
-        <Badge tone="bad">{errno}</Badge> {message}
-      </p>
-    </>
-  );
   return (
     <Card title="Errors" note="the latest failure of each digest">
       <Await view={useView('statements', INTERVAL_MS, { filter })}>
@@ -208,12 +199,7 @@ function Failures({ filter }: ListProps) {
             <>
               <Unreported addresses={unreported} />
               <Table<FailedStatement>
-                columns={[
-                  wideColumn('Statement', cell),
-                  column('Database', ({ database }) => database ?? '–'),
-                  numeric('Failures', (failure) => failure.count, count),
-                  numeric('Latest', ({ atMs }) => atMs, timestampText),
-                ]}
+                columns={FAILURE_COLUMNS}
                 rows={failures}
                 total={matchingFailures}
                 keyOf={({ id }) => id}

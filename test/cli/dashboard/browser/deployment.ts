@@ -10,9 +10,7 @@ const REPLICATION_LIMIT_MS = 180_000;
 
 export const DEPLOYMENTS = ['one server', 'three nodes'] as const;
 /** `TEST_DEPLOYMENT` selects one of them, for a short run. */
-export const SELECTED_DEPLOYMENTS = DEPLOYMENTS.filter(
-  (kind) => kind === (process.env['TEST_DEPLOYMENT'] ?? kind),
-);
+export const SELECTED_DEPLOYMENTS = DEPLOYMENTS.filter((kind) => kind === (process.env['TEST_DEPLOYMENT'] ?? kind));
 
 /** A process that serves SQL and the dashboard. */
 export interface Server {

@@ -259,8 +259,10 @@ for (const kind of SELECTED_DEPLOYMENTS) {
           .getByText(`:${deployment.server(0).sqlPort}`)
           .waitFor();
         await dashboard.page.getByRole('alert').getByText('One of three nodes is down').waitFor();
-        await dashboard.show('Heat map');
-        await dashboard.page.getByText('The figures are incomplete').waitFor();
+        for (const view of ['Heat map', 'Statements', 'Overview']) {
+          await dashboard.show(view);
+          await dashboard.page.getByText('The figures are incomplete').waitFor();
+        }
       });
     }
   });

@@ -166,6 +166,26 @@ for (const kind of SELECTED_DEPLOYMENTS) {
       }
     });
 
+    test('the overview counts the statements that wait for a lock', async () => {
+      const [holder, waiter] = [await connect(1), await connect(2)];
+      const getLock = "DO GET_LOCK('counted', 300)";
+      await holder.query(getLock);
+      const waiting = waiter.query(getLock);
+      await shownWait(waiter, holder);
+      await load('Overview');
+      await dashboard.page.getByRole('link', { name: '1 statement' }).waitFor();
+      await holder.query('DO RELEASE_ALL_LOCKS()');
+      await waiting;
+      await waiter.query('DO RELEASE_ALL_LOCKS()');
+    });
+
+    test('a schema change that fails before it becomes a job is shown with the jobs', async () => {
+      const failing = `ALTER TABLE ${TABLE} DROP COLUMN absent`;
+      await assert.rejects((await connect(1)).query(failing), { errno: 1091 });
+      await load('Jobs');
+      await dashboard.card('Failed DDL statements').getByText(failing).waitFor();
+    });
+
     test('a failed job shows its statement and its error, to those who may read them', async () => {
       await client.query(insertForOnlineDdl(TABLE));
       const failing = `ALTER TABLE ${TABLE} ADD UNIQUE KEY once (note)`;
