@@ -160,7 +160,7 @@ export function castForDateComparison(expression: Expression, beside: FieldType,
 const BEFORE_ALL_DATES = new DateTime(-1, 0);
 
 /**
- * Converts a string that is bound to a placeholder. Like a stored date, it may be zero or have zero parts in any
+ * Converts a string or number that is bound to a placeholder. Like a stored date, it may be zero or have zero parts in any
  * sql_mode. In a 'limit', every month has 31 days. An invalid date is NULL, or, if 'null-safe', equal to no date.
  */
 export function castBoundDate(expression: Expression, type: FieldType, use: BoundDateUse): Expression {
@@ -172,6 +172,10 @@ type BoundDateUse = (typeof BOUND_DATE_USES)[number];
 
 function defineBoundDateCast(use: BoundDateUse): FunctionDefinition {
   return castDefinition(`bound date ${use}`, ({ args, type }): Converter => {
+    if (!isTextual(args[0]!.type.class)) {
+      const ofNumber = converter(args[0]!, type);
+      return (context, value) => (Number(value) === 0 ? DateTime.zero : ofNumber(context, value));
+    }
     const text = valueFormatterOf(args[0]!.type);
     return (context, value) => {
       const { allowInvalidDates, timeTruncateFractional: cutsFraction } = context.sqlMode;

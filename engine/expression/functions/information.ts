@@ -102,7 +102,10 @@ function typeProperty(name: string, length: number, property: (arg: Expression) 
 
 function collationOf(expression: Expression): Collation {
   const { type } = expression;
-  const isStored = expression.kind === 'column' && expression.source !== undefined;
+  const isStored =
+    expression.kind === 'column'
+      ? expression.source !== undefined
+      : expression.kind === 'parameter' && expression.origin === 'variable';
   if (type.class === 'json') return isStored ? binaryCollation : jsonCollation;
   return type.class === 'string' || type.class === 'enum' || type.class === 'set' ? type.collation : binaryCollation;
 }

@@ -220,7 +220,8 @@ function bindSelectItem(block: QueryBlock, item: ast.SelectExpression, binder: E
     const name = item.alias === undefined ? implicitColumnName(item.name) : item.name;
     const { expression: node } = item;
     const isExtreme = node.kind === 'aggregate' && (node.name === 'min' || node.name === 'max');
-    return { expression, name, table: '', origin: undefined, isExtreme };
+    const isVariable = item.expression.kind === 'parameter' && item.expression.isVariable === true;
+    return { expression, name, table: '', origin: undefined, isExtreme, isVariable };
   }
   const source = block.scope.find(item.expression, 'field list');
   const isNamed = source !== undefined && item.alias === undefined && keepsDeclaredSpelling(source.origin);

@@ -61,14 +61,14 @@ export function finishSelect(end: SelectTail, rows: PlanWithPendingApplies): Bou
     outputColumn(end, own, withMaterializedRounding(end, expression), name),
   );
   const output = end.stage.items.map(
-    ({ expression, name, table, origin, isExtreme }, i): OutputColumn => ({
+    ({ expression, name, table, origin, isExtreme, isVariable }, i): OutputColumn => ({
       column: visible[i] as PlanColumn,
       name,
       table,
       origin,
       isExtreme,
       meantAs: expression.kind === 'constant' ? expression.meantAs : undefined,
-      isVariable: expression.kind === 'parameter' && expression.origin === 'variable',
+      isVariable,
     }),
   );
   if (end.distinct) return { plan: distinctRows(end, child, visible), output };

@@ -106,15 +106,16 @@ function inContext(
   describe(context, expression, type);
   // A choice between a date and a number would be a string.
   const isReturned = role === 'result' || role === 'branch';
-  if (isReturned && isTemporal(type.class) && isNumeric(expression.type.class)) return castNode(expression, type);
+  if (isReturned && isTemporal(type.class) && isNumeric(expression.type.class))
+    return converted(expression, type, role);
   if (isKept || !isTextual(expression.type.class)) return expression;
   const { stringParameters } = context.environment;
   const target =
     stringParameters === undefined ? type : stringParameters.typeOf({ index: expression.index, context: type, role });
-  return target === undefined ? expression : convertString(expression, target, role);
+  return target === undefined ? expression : converted(expression, target, role);
 }
 
-function convertString(placeholder: Expression, target: FieldType, role: ParameterRole): Expression {
+function converted(placeholder: Expression, target: FieldType, role: ParameterRole): Expression {
   switch (target.class) {
     case 'json':
       return resolveCast(placeholder, target);
