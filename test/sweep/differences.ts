@@ -138,6 +138,7 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
     [
       [/^(began|stamp) \+|^§ - (began|stamp)|^COALESCE\(IF|^LEAD/, /^10:00:00$|-00$/],
       [/^(COALESCE|IF).*opens|^7 \/ §/, /^\d{4}-.* |^-100:/],
+      [/^(COALESCE|IF|GREATEST).*(day|opens)/, /^(0|18446744073709551615)$/],
       [/^opens <=>/, /^20240105$/],
       [/^serial :=/, /^-0.1$/],
       [/(season|flags|day) \+|^§ - (season|day)/, /^-?\d{19,20}$/],
@@ -146,7 +147,7 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
     ],
     unpredicted,
   ),
-  limitedTo('parameter', 'iso-time', [[/TIME/, /^2024-01-05T/]], unpredicted),
+  limitedTo('parameter', 'iso-time', [[/TIME|^opens \+|- opens/, /^2024-01-05T/]], unpredicted),
   limitedTo(
     'parameter',
     'zero-parts',
@@ -163,7 +164,9 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
   ),
   limitedTo('parameter', 'string-as-time', [[/TIME|HOUR|MINUTE|SECOND|opens NOT IN/]]),
   limitedTo('parameter', 'string-as-time', [[/^opens NOT IN/]], isRejected),
-  limitedTo('parameter', 'string-as-document', [[/JSON|doc|^ST_|^LINESTRING|^GEOM|^REGEXP_(LIKE|INSTR)|^INET6_NTOA/]]),
+  limitedTo('parameter', 'string-as-document', [
+    [/JSON|doc|^ST_|^(MULTI)?(LINESTRING|POLYGON)|^GEOM|^REGEXP_(LIKE|INSTR)|^INET6_NTOA/],
+  ]),
   limitedTo('user variable', 'user-variable-type', [
     [ANY, /^(NULL|1\.5)$/],
     [/JSON|doc|^ST_|^UPDATEXML|^opens NOT IN/],

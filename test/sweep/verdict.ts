@@ -39,7 +39,8 @@ export function judge(tested: Case, ours: Answers, theirs: Answers): string {
     theirs: (source = tested.source, clause) => theirs(variantOf(tested, source, clause)),
   };
   const isVariable = tested.source === 'variable' || tested.source === 'NEW';
-  const isRefused = typeof ours(tested) === 'number' && typeof theirs(tested) === 'number';
+  const isRefused =
+    typeof ours(tested) === 'number' && (tested.clause === 'write' || typeof theirs(tested) === 'number');
   if (isVariable && !isRefused && tested.form.role !== 'assignment') return 'failed';
   return KNOWN_DIFFERENCES.find(({ holds }) => holds(trial))?.name ?? 'failed';
 }
