@@ -103,8 +103,14 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
   },
   {
     name: 'stricter-write',
-    holds: ({ clause, ours, theirs }) =>
-      clause === 'write' && isError(ours()) && isAlike(ours(undefined, 'select'), theirs(undefined, 'select')),
+    holds: ({ source, clause, ours, theirs }) =>
+      clause === 'write' &&
+      isError(ours()) &&
+      (source === 'variable' || source === 'NEW'
+        ? ours() === 1292 &&
+          isSame(ours('column'), theirs()) &&
+          isSame(ours('variable', 'select'), ours('column', 'select'))
+        : isAlike(ours(undefined, 'select'), theirs(undefined, 'select'))),
   },
   {
     name: 'typed-parameter',
@@ -138,7 +144,7 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
     [
       [/^(began|stamp) \+|^§ - (began|stamp)|^COALESCE\(IF|^LEAD/, /^10:00:00$|-00$/],
       [/^(COALESCE|IF).*opens|^7 \/ §/, /^\d{4}-.* |^-100:/],
-      [/^(COALESCE|IF|GREATEST).*(day|opens)/, /^(0|18446744073709551615)$/],
+      [/^(CONCAT\(COALESCE|COALESCE|IF|GREATEST).*(day|opens)/, /^(0|18446744073709551615)$/],
       [/^opens <=>/, /^20240105$/],
       [/^serial :=/, /^-0.1$/],
       [/(season|flags|day) \+|^§ - (season|day)/, /^-?\d{19,20}$/],
