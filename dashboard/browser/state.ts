@@ -63,7 +63,8 @@ export function linkTo(route: string, ...kept: readonly string[]): string {
 /** Like `useState`, for a value in the address. It is '' by default, and a change adds nothing to the history. */
 export function useSetting(name: string): readonly [value: string, set: (value: string) => void] {
   const set = (value: string): void => {
-    const [route, settings] = parseAddress(address.value);
+    // The browser reports a navigation later, so `address` may still have the previous view.
+    const [route, settings] = parseAddress(location.hash.slice(1));
     if (value === '') settings.delete(name);
     else settings.set(name, value);
     location.replace(hashOf(route, settings));

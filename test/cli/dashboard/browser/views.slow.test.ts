@@ -116,6 +116,18 @@ for (const kind of SELECTED_DEPLOYMENTS) {
       await (await open('statements?filter=explain')).page.getByText('No statement matches the filter').waitFor();
     });
 
+    test('a dialog that closes just after a navigation does not undo it', async () => {
+      const dashboard = await open('statements?filter=DO');
+      await dashboard.button('DO ? + ?').click();
+      await dashboard.page.getByRole('dialog').waitFor();
+      const hash = await dashboard.page.evaluate(`{
+        location.hash = 'statements/errors';
+        document.querySelector('dialog[open]').dispatchEvent(new Event('close'));
+        location.hash;
+      }`);
+      assert.equal(hash, '#statements/errors');
+    });
+
     test('a reload keeps the view, its settings and the open statement', async () => {
       const dashboard = await open('overview');
       await dashboard.button('1 hour').click();
