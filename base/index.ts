@@ -2,6 +2,7 @@
 
 export { AssertionError, assert, assertNever, assertOpen, defined } from './assert.ts';
 export { isBug, RECOVERED_BUG, recoverWith, reportBugsTo, reportIfBug, reportIfDecoderBug, tryOr } from './bugs.ts';
+export { capitalized } from './capitalized.ts';
 export { ByteReader } from './codec/byte-reader.ts';
 export { ByteWriter } from './codec/byte-writer.ts';
 export {

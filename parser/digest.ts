@@ -4,7 +4,6 @@
  * same digest.
  */
 
-import { binaryToText } from '../engine/index.ts';
 import { isCharacterSetName } from './charset-names.ts';
 import {
   ABSORBS_SIGN,
@@ -21,7 +20,7 @@ import { unquoteName } from './quoting.ts';
 import { secretOffset } from './secret-detection.ts';
 import { sourceOf } from './source.ts';
 import { DEFAULT_PARSER_MODE, type ParserMode } from './sql-mode.ts';
-import { LITERAL_TOKENS, TOKEN, type TokenList } from './tokens.ts';
+import { LITERAL_TOKENS, TOKEN, type TokenList, tokenText } from './tokens.ts';
 
 /** The start of a longer statement is read first. It often fills the digest, or is followed only by rows of an INSERT. */
 const HEAD_BYTES = 16_384;
@@ -85,10 +84,6 @@ function addStatement(digest: Digest, tokens: TokenList, mode: ParserMode): bool
   return !digest.isFull && !Number.isFinite(hiddenFrom);
 }
 
-function textOf({ source, starts, ends }: TokenList, at: number): string {
-  return binaryToText(source.slice(starts[at], ends[at]));
-}
-
 function addToken(digest: Digest, tokens: TokenList, at: number): void {
   const type = tokens.types[at]!;
   const symbol = tokens.symbols[at]!;
@@ -98,16 +93,16 @@ function addToken(digest: Digest, tokens: TokenList, at: number): void {
   else if (symbol === '@@') for (const character of symbol) digest.add(character);
   else if (type === TOKEN.word) addWord(digest, tokens, at);
   else if (symbol !== '') digest.add(DIGEST_SPELLINGS.get(symbol) ?? symbol);
-  else if (type === TOKEN.quotedIdentifier) digest.addName(unquoteName(textOf(tokens, at)));
-  else if (type === TOKEN.userVariable) addVariable(digest, textOf(tokens, at).slice(1));
-  else if (type === TOKEN.hint) addHints(digest, textOf(tokens, at).slice('/*+'.length, -'*/'.length));
+  else if (type === TOKEN.quotedIdentifier) digest.addName(unquoteName(tokenText(tokens, at)));
+  else if (type === TOKEN.userVariable) addVariable(digest, tokenText(tokens, at).slice(1));
+  else if (type === TOKEN.hint) addHints(digest, tokenText(tokens, at).slice('/*+'.length, -'*/'.length));
   // An unterminated string or comment is a value too.
-  else if (textOf(tokens, at).length > 1) digest.addValue();
-  else digest.add(textOf(tokens, at));
+  else if (tokenText(tokens, at).length > 1) digest.addValue();
+  else digest.add(tokenText(tokens, at));
 }
 
 function addWord(digest: Digest, tokens: TokenList, at: number): void {
-  const text = textOf(tokens, at);
+  const text = tokenText(tokens, at);
   const word = text.toUpperCase();
   if (isKeyword(tokens, at, word)) digest.add(DIGEST_SPELLINGS.get(word) ?? word);
   else if (text.startsWith('_') && isCharacterSetName(text.slice(1)) && tokens.symbols[at - 1] !== '.')

@@ -4,12 +4,11 @@
  * error on. A query that only selects a column with such a name is left as it is (`secret-names.ts`).
  */
 
-import { binaryToText } from '../engine/index.ts';
 import { hasSecretWord, secretOffset, statementTokens } from './secret-detection.ts';
 import { useOfSecretNames } from './secret-names.ts';
 import { sourceOf } from './source.ts';
 import { DEFAULT_PARSER_MODE, type ParserMode } from './sql-mode.ts';
-import { LITERAL_TOKENS, TOKEN, type TokenList } from './tokens.ts';
+import { LITERAL_TOKENS, TOKEN, type TokenList, tokenText } from './tokens.ts';
 import { withoutSecrets } from './url-secrets.ts';
 
 /** These words are common in applications, so only the logs react to them. */
@@ -79,7 +78,7 @@ function redactLiterals(tokens: TokenList, hiddenFrom: number, keepsNames: boole
     if (tokens.starts[at]! >= hiddenFrom) return pieces.join('') + SECRET;
     const isKept =
       keepsNames && tokens.types[at] === TOKEN.quotedIdentifier && !isAssignedOrCompared(tokens, at, rowsAt);
-    pieces.push(!isKept && shouldRedactToken(tokens, at) ? SECRET : textOf(tokens, at));
+    pieces.push(!isKept && shouldRedactToken(tokens, at) ? SECRET : tokenText(tokens, at));
   }
   return pieces.join('');
 }
@@ -90,14 +89,10 @@ function isAssignedOrCompared({ symbols }: TokenList, at: number, rowsAt: number
   return symbols[at + 1] !== '.' && symbols[at - 1] !== '.' && (symbols[at - 1] === '=' || isInRows);
 }
 
-function textOf({ source, starts, ends }: TokenList, at: number): string {
-  return binaryToText(source.slice(starts[at], ends[at]));
-}
-
 function shouldRedactToken(tokens: TokenList, at: number): boolean {
   const type = tokens.types[at]!;
   const before = tokens.symbols[at - 1] ?? '';
-  if (type === TOKEN.quotedIdentifier) return textOf(tokens, at).startsWith('"');
+  if (type === TOKEN.quotedIdentifier) return tokenText(tokens, at).startsWith('"');
   if (type === TOKEN.userVariable) return at > 0 && shouldRedactToken(tokens, at - 1);
   if (!VALUE_TOKEN_TYPES.has(type)) return false;
   return type === TOKEN.invalid || TOKENS_BEFORE_SECRETS.has(before) || !isAccount(tokens, at);
@@ -106,8 +101,8 @@ function shouldRedactToken(tokens: TokenList, at: number): boolean {
 /** Returns whether the token is part of 'name'@'host', or is a name in a position that only allows an account. */
 function isAccount(tokens: TokenList, at: number): boolean {
   if (TOKENS_BEFORE_ACCOUNTS.has(tokens.symbols[at - 1] ?? '')) return true;
-  if (textOf(tokens, at - 1) === '@') return !shouldRedactToken(tokens, at - 2);
-  return textOf(tokens, at + 1).startsWith('@');
+  if (tokenText(tokens, at - 1) === '@') return !shouldRedactToken(tokens, at - 2);
+  return tokenText(tokens, at + 1).startsWith('@');
 }
 
 /**

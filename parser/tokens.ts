@@ -63,6 +63,11 @@ export interface TokenList {
   isInComment: boolean;
 }
 
+/** Returns a token as it is written. */
+export function tokenText({ source, starts, ends }: TokenList, at: number): string {
+  return binaryToText(source.slice(starts[at], ends[at]));
+}
+
 /** Returns the source between two offsets, without the markers of versioned comments. */
 export function sourceText(tokens: TokenList, start: number, end: number, decode = binaryToText): string {
   const { source, removed } = tokens;

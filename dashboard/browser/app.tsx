@@ -66,7 +66,7 @@ function OtherDashboards({ status: { members, gateway } }: { readonly status: St
   );
 }
 
-/** The link loads the page anew, for which the browser asks for an account. */
+/** The link reloads the page, so that the browser asks for a user name and password. */
 function LockedOut({ reason }: { readonly reason: 'refused' | 'logged out' }) {
   return (
     <>

@@ -1,6 +1,6 @@
 /** Groups the reports of roles by the equal nodes that run them, so that nodes that are down are one problem. */
 
-import { groupBy } from '../../base/index.ts';
+import { capitalized, groupBy } from '../../base/index.ts';
 import { type Problem, problem } from '../../pd/index.ts';
 import type { MemberReport } from '../../sql/index.ts';
 
@@ -44,7 +44,7 @@ export function nodesIn(reports: readonly MemberReport[]): readonly NodeState[] 
 export function nodesDownProblem(condition: 'majority-down' | 'node-down', nodes: readonly NodeState[]): Problem {
   const down = nodes.flatMap(({ address, isDown }) => (isDown ? [address] : [])).sort();
   const [count = '', total] = [down, nodes].map(({ length }) => NUMBER_WORDS[length] ?? String(length));
-  const subject = `${count.charAt(0).toUpperCase()}${count.slice(1)} of ${total} nodes ${down.length === 1 ? 'is' : 'are'}`;
+  const subject = `${capitalized(count)} of ${total} nodes ${down.length === 1 ? 'is' : 'are'}`;
   const effect = condition === 'majority-down' ? ', so the cluster has no quorum' : '';
   return problem(
     condition,

@@ -1,5 +1,6 @@
 /** Describes the members of the cluster. */
 
+import { capitalized } from '../../base/index.ts';
 import type { MemberReport } from '../../sql/index.ts';
 import type { Member, Role, Status } from '../reports/api.ts';
 import { metricsOf } from '../reports/member-problems.ts';
@@ -39,10 +40,6 @@ function memoryOf({ load }: MemberReport): Member['memory'] {
     limitBytes: limits.get(name) ?? 0,
   }));
   return { budgetBytes, parts };
-}
-
-function capitalized(word: string): string {
-  return word.charAt(0).toUpperCase() + word.slice(1);
 }
 
 /** A store that does not respond is down, even while PD still waits for its heartbeat. */

@@ -4,6 +4,7 @@
  */
 
 import { createHash } from 'node:crypto';
+import { capitalized } from '../../base/index.ts';
 import type { DateTime } from '../../engine/index.ts';
 import { maySeeStatementSamples } from '../schema/privilege/system-tables.ts';
 import type { StatementTotals } from '../session/monitoring/account-activity.ts';
@@ -89,10 +90,6 @@ function tidbSummaryRow(summary: SummaryReport, context: VirtualContext): Virtua
     LAST_SEEN: timeOf(summary.lastSeenMs, context),
     QUERY_SAMPLE_TEXT: summary.sample,
   };
-}
-
-function capitalized(word: string): string {
-  return word.charAt(0).toUpperCase() + word.slice(1);
 }
 
 function localSummaryRows(context: VirtualContext): VirtualRow[] {

@@ -16,7 +16,7 @@ const BIGINT = fieldTypes.bigint();
 const UNSIGNED = fieldTypes.bigint({ unsigned: true });
 const DOUBLE = fieldTypes.double();
 const TEXT = fieldTypes.varchar(1024, systemCollation);
-/** ASCII gives way to the character set of any string that it meets. */
+/** ASCII converts to the other operand's character set, so it causes no illegal mix of collations. */
 const TEMPORAL_TEXT = fieldTypes.varchar(26, findCollation('ascii_general_ci'));
 const JSON_TEXT = fieldTypes.longtext(jsonCollation);
 
