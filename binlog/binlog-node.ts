@@ -27,12 +27,12 @@ import {
   type LogFile,
   type LogPosition,
   type LogStatus,
+  migrateRecords,
   type SecondaryBinlog,
   type ShowBinlogEventsRow,
 } from '../sql/index.ts';
 import { ChangesCollectedError, type FeedStall } from '../tikv-lite/index.ts';
 import { rotateOldFiles } from './age-rotation.ts';
-import { adoptNewestFormat } from './event-format.ts';
 import type { LogFiles } from './files/log-files.ts';
 import { IncompleteLog } from './files/recover-log.ts';
 import { startMetadataCleanup } from './note-cleanup.ts';
@@ -125,7 +125,7 @@ export class BinlogNode implements BinaryLog {
   static async open(options: BinlogOptions): Promise<BinlogNode> {
     await beginLog(options);
     if (options.others === undefined)
-      await adoptNewestFormat(options.storage, options.featureVersion ?? NEWEST_FEATURE_VERSION);
+      await migrateRecords({ ...options, featureVersion: options.featureVersion ?? NEWEST_FEATURE_VERSION });
     const node = new BinlogNode(options);
     const failure = node.#opening.then(
       () => undefined,

@@ -1,7 +1,6 @@
 /** The public API of the binlog. */
 
 export { BinlogNode, gcLimitOf } from './binlog-node.ts';
-export { adoptNewestFormat } from './event-format.ts';
 export { EMPTY_PREFIX, extendPrefix } from './files/file-checksums.ts';
 export { LogFiles, type LogFilesOptions } from './files/log-files.ts';
 export { logName, logNumber } from './files/log-names.ts';

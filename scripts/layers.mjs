@@ -89,6 +89,7 @@ const SUBFOLDER_ORDER = {
     'offload',
     'columnar',
     'compiler',
+    'migrations',
     'background',
     'infoschema',
   ],

@@ -3,11 +3,18 @@
  * node's address. The list of barriers therefore also serves as the list of nodes.
  */
 
-import { BASELINE_FEATURE_VERSION, commonVersion, NO_TS, PeriodicTask, type ProcessVersion } from '../../base/index.ts';
-import { adoptNewestFormat, type BinlogNode } from '../../binlog/index.ts';
+import {
+  BASELINE_FEATURE_VERSION,
+  commonVersion,
+  NEWEST_FEATURE_VERSION,
+  NO_TS,
+  PeriodicTask,
+  type ProcessVersion,
+} from '../../base/index.ts';
+import type { BinlogNode } from '../../binlog/index.ts';
 import { announceNode, nodeVersions } from '../../binlog/remote/index.ts';
 import type { GrpcPdClient } from '../../pd/rpc/index.ts';
-import { readActiveVersion } from '../../sql/index.ts';
+import { migrateRecords, readActiveVersion } from '../../sql/index.ts';
 import { noticeTriggeredTask, type Storage } from '../../tikv-lite/index.ts';
 import type { StorageAccess } from '../cluster-clients.ts';
 
@@ -88,7 +95,9 @@ export function startFormatUpgrade(cluster: StorageAccess): PeriodicTask {
       const supported = commonVersion(await binlogNodeVersions(cluster));
       if (supported < BASELINE_FEATURE_VERSION) return;
       const { version } = await readActiveVersion(storage);
-      if (await adoptNewestFormat(storage, Math.min(version, supported))) renewal.close();
+      const featureVersion = Math.min(version, supported);
+      await migrateRecords({ storage, featureVersion, logger });
+      if (featureVersion === NEWEST_FEATURE_VERSION) renewal.close();
     },
     failed: (error) => logger.warn({ err: error }, 'failed to upgrade the binlog event format; will retry'),
   });

@@ -1,24 +1,19 @@
 /** Upgrades the binlog's event format. This is allowed only when every binlog node supports the new format. */
 
-import { eventFormatAt, hasFeature, NEWEST_EVENT_FORMAT, version } from '../base/index.ts';
-import {
-  binlogSettingsKey,
-  decodeBinlogSettings,
-  encodeBinlogRecord,
-  inTransaction,
-  serverVersion,
-  writesLegacyKeys,
-} from '../sql/index.ts';
-import type { Storage } from '../tikv-lite/index.ts';
+import { eventFormatAt, hasFeature, version } from '../../base/index.ts';
+import { inTransaction } from '../metadata/metadata-transaction.ts';
+import { binlogSettingsKey, decodeBinlogSettings, encodeBinlogRecord } from '../schema/catalog/binlog-records.ts';
+import { serverVersion, writesLegacyKeys } from '../session/variables/announced-version.ts';
+import type { RecordMigrationContext } from './migration.ts';
 
 /**
  * Switches to the newest event format that the active feature version allows, for all transactions that commit after this
- * call. Returns false if that is not yet the format of this release.
+ * call. Returns whether it has changed the log's settings.
  *
  * A log that an earlier release began also names this release from its next file on. Until then, replicas and restores
  * give the log's new tables legacy keys.
  */
-export async function adoptNewestFormat(storage: Storage, featureVersion: number): Promise<boolean> {
+export async function adoptNewestFormat({ storage, featureVersion }: RecordMigrationContext): Promise<boolean> {
   const eventFormat = eventFormatAt(featureVersion);
   const hasCollationKeys = hasFeature(featureVersion, 'collation-keys');
   const hasChanged = await inTransaction(storage, async (transaction) => {
@@ -32,5 +27,5 @@ export async function adoptNewestFormat(storage: Storage, featureVersion: number
     return true;
   });
   if (hasChanged) storage.notices?.publish('settings');
-  return eventFormat === NEWEST_EVENT_FORMAT && hasCollationKeys;
+  return hasChanged;
 }
