@@ -99,7 +99,7 @@ export const CONFIG_FLAGS: Readonly<Record<ConfigurableCommand, Flags>> = {
 };
 
 /** Second names of flags: the one that the mysql client uses, and the one of `shoal playground`. */
-const ALIASES: Readonly<Record<string, string>> = { '--sql-port <port>': '--port', '--stores <count>': '--store' };
+const ALIASES: Readonly<Record<string, string>> = { '--sql-port <port>': '--port' };
 
 /** Divides `HOST:PORT` or `[IPV6]:PORT`. Returns undefined for an address without a port. */
 export function splitHostAndPort(text: string): { readonly host: string; readonly port: number } | undefined {

@@ -263,10 +263,6 @@ const pd = z.strictObject({
     integer(1, 50).default(1),
     'How much slower than real time timestamps advance while they are [ahead of it](../operate/clocks.md#ending-a-skew).',
   ),
-  'tikv-only': pdKey(
-    onOrOff.default('off'),
-    "Deprecated, and only for Shoal's own tests: serve only the methods and fields of TiKV's PD 8.5. `shoal ctl` does not work with such a PD.",
-  ),
 });
 
 const store = z.strictObject({
@@ -287,11 +283,6 @@ const store = z.strictObject({
   shortcuts: storageKey(
     onOrOff.default('on'),
     'Caches and shortcuts of the storage layer: on or off. They include the range cache, stored row counts and the bulk ingestion of a single server. Turning them off makes the store slower and shows whether one of them causes a wrong result.',
-  ),
-  'tikv-only': key(
-    onOrOff.default('off'),
-    ['store'],
-    "Deprecated, and only for Shoal's own tests: identify as TiKV, serve only TiKV's methods and fields, and send the change feed as TiKV does. It must be the same on all stores from the start of the cluster.",
   ),
   'block-cache-mb': storageKey(
     optionalMegabytes.default(0),

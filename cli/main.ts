@@ -139,7 +139,7 @@ program
   .option('--nodes <count>', 'run this many equal nodes instead of separate roles', parseCount)
   .option('--pd <count>', 'the number of PD members (default: 3)', parseCount)
   .option('--stores, --store <count>', 'the number of stores (default: 3)', parseCount)
-  .option('--gateways, --sql <count>', 'the number of MySQL gateways (default: 2)', parseCount)
+  .option('--gateways <count>', 'the number of MySQL gateways (default: 2)', parseCount)
   .option('--binlog <count>', 'the number of binlog nodes (default: 1)', parseCount)
   .option(
     '--columnar <count>',

@@ -76,7 +76,7 @@ const SUBFOLDER_ORDER = {
     'operator',
   ],
   pd: ['protocol', 'cluster', 'schedule', 'health', 'state', 'recovery', 'client', 'server', 'replica', 'rpc'],
-  'tikv-lite': ['kv', 'leveldb', 'cache', 'mvcc', 'raftstore', 'coprocessor', 'txn', 'raw', 'client', 'feed', 'server'],
+  'tikv-lite': ['kv', 'leveldb', 'cache', 'mvcc', 'raftstore', 'coprocessor', 'txn', 'client', 'feed', 'server'],
   sql: [
     'statement',
     'metadata',

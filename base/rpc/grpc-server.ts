@@ -41,7 +41,6 @@ import {
   type ServiceDefinition,
   type UnaryCall,
 } from './service.ts';
-import { type MessageFilters, tikvFiltersOf } from './tikv-protocol.ts';
 
 type Message = object;
 type Reply = sendUnaryData<Message>;
@@ -50,8 +49,6 @@ type AnyHandler = (...args: unknown[]) => unknown;
 export class GrpcServer {
   /** Checks every call. A service also passes it the cluster ids that its messages carry. */
   readonly guard: IdentityGuard | undefined;
-  /** The server runs in the TiKV-only mode, so its services imitate those of TiKV and its PD. */
-  readonly isTikvOnly: boolean;
   readonly #security: RpcSecurity | RpcCertificate | undefined;
   readonly #logger: Logger | undefined;
   readonly #server: Server;
@@ -64,8 +61,6 @@ export class GrpcServer {
     options: {
       readonly security?: RpcSecurity | RpcCertificate | undefined;
       readonly logger?: Logger | undefined;
-      /** Serves only the methods and fields that TiKV and its PD have. */
-      readonly isTikvOnly?: boolean | undefined;
       /** With these timers, the server also offers its methods with a request stream as direct streams. */
       readonly directStreams?: Timers | undefined;
       readonly guard?: IdentityGuard | undefined;
@@ -74,7 +69,6 @@ export class GrpcServer {
     this.guard = options.guard;
     this.#security = options.security;
     this.#logger = options.logger;
-    this.isTikvOnly = options.isTikvOnly === true;
     // channelz stays enabled, because without it the server does not track its sessions and cannot close them.
     this.#server = new Server({
       'grpc.max_receive_message_length': MAX_MESSAGE_BYTES,
@@ -83,7 +77,7 @@ export class GrpcServer {
       'grpc.keepalive_timeout_ms': SERVER_KEEPALIVE_TIMEOUT_MS,
     });
     widenFlowControlWindows(this.#server);
-    const timers = options.isTikvOnly === true ? undefined : options.directStreams;
+    const timers = options.directStreams;
     this.#directStreamAcceptor = timers && new DirectStreamAcceptor(timers);
     if (this.#directStreamAcceptor !== undefined) this.#offerDirectStreams(this.#directStreamAcceptor);
     // This comes last, so that its listener runs first.
@@ -141,10 +135,9 @@ export class GrpcServer {
     const implementation: Record<string, UntypedHandleCall> = {};
     for (const [name, method] of Object.entries(service.methods)) {
       const handler = handlers[name] as AnyHandler | undefined;
-      const filters = this.isTikvOnly ? tikvFiltersOf(service.fullName, method.name) : undefined;
-      if (handler === undefined || (this.isTikvOnly && filters === undefined)) continue;
+      if (handler === undefined) continue;
       const path = pathOf(service, method);
-      const codecs = {
+      definition[name] = {
         path,
         requestStream: method.requestStream,
         responseStream: method.responseStream,
@@ -153,7 +146,6 @@ export class GrpcServer {
         responseSerialize: this.#responseSerializer(method.responseType, path),
         responseDeserialize: deserializerOf(method.responseType),
       };
-      definition[name] = filters === undefined ? codecs : withFilters(codecs, filters);
       const isUnary = !method.requestStream && !method.responseStream;
       implementation[name] = isUnary ? this.#unary(handler, path) : this.#streaming(method, handler, path);
       if (method.requestStream) this.#directStreamAcceptor?.add(path, method, handler);
@@ -231,14 +223,6 @@ export class GrpcServer {
       }
     };
   }
-}
-
-function withFilters(method: GrpcServiceDefinition[string], filters: MessageFilters): GrpcServiceDefinition[string] {
-  return {
-    ...method,
-    requestDeserialize: (bytes) => method.requestDeserialize(filters.request(bytes)),
-    responseSerialize: (message) => filters.response(method.responseSerialize(message)),
-  };
 }
 
 /** Private members of the grpc-js server. */

@@ -1,6 +1,8 @@
 /** The description of a server process. It is plain data: `presets.ts` derives it from a command, and `assemble.ts` builds it. */
 
 import type { Address } from '../../base/index.ts';
+import type { GrpcServer } from '../../base/rpc/index.ts';
+import type { StoreAdapter } from '../../tikv-lite/index.ts';
 import type { Config, ServerCommand } from '../config.ts';
 import type { Directories } from '../data-directory/layout.ts';
 
@@ -26,7 +28,6 @@ export interface RpcListener {
   readonly address: string;
   /** Empty if other processes connect to `address`. */
   readonly advertisedAddress: string;
-  readonly isTikvOnly: boolean;
 }
 
 export interface Listeners {
@@ -73,4 +74,6 @@ export interface ProcessDescription {
   readonly config: Config;
   /** What the log says at startup about settings that are ignored or deprecated. */
   readonly warnings?: readonly string[];
+  /** Tests replace these parts to stand in for TiKV. */
+  readonly adapters?: { readonly GrpcServer: typeof GrpcServer; readonly store: StoreAdapter };
 }

@@ -81,7 +81,7 @@ function node(config: Config, layout: Layout): Placement {
   return {
     directories: serverDirectories(layout),
     listeners: {
-      rpc: { address: node.addr, advertisedAddress: node['advertise-addr'], isTikvOnly: false },
+      rpc: { address: node.addr, advertisedAddress: node['advertise-addr'] },
       status: { host: server.host, port: server['status-port'] },
       advertisedHost: gatewayHost(config),
     },
@@ -109,14 +109,12 @@ function separateRole(command: 'pd' | 'store' | 'binlog' | 'columnar', config: C
     throw new ConfigError(
       `${command}.addr: the port cannot be 0, because the ${registrant} registers this address with PD`,
     );
-  const isTikvOnly = 'tikv-only' in settings && settings['tikv-only'] === 'on';
   return {
     directories: separateDirectories(command, settings['data-dir']),
     listeners: {
-      rpc: { address: settings.addr, advertisedAddress: settings['advertise-addr'], isTikvOnly },
+      rpc: { address: settings.addr, advertisedAddress: settings['advertise-addr'] },
       status: { host, port: settings['status-port'] },
     },
-    warnings: isTikvOnly ? [`${command}.tikv-only is deprecated: it only serves Shoal's own tests`] : [],
     peers: { kind: 'pd', endpoints: pdEndpoints(config) },
     config,
   };

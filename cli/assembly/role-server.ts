@@ -8,7 +8,7 @@ import { GrpcServer, IdentityGuard, StallProbe } from '../../base/rpc/index.ts';
 import type { ReportProviders } from '../../dashboard/index.ts';
 import type { ReplicatedPd } from '../../pd/rpc/index.ts';
 import type { FailureDetector } from '../../raft/index.ts';
-import type { StoreNode } from '../../tikv-lite/index.ts';
+import type { StoreAdapter, StoreNode } from '../../tikv-lite/index.ts';
 import { INTERNAL_METHODS } from '../../tikv-lite/server/index.ts';
 import type { AccessKeeper } from '../access/access-keeper.ts';
 import { openSecurity, type ProcessSecurity } from '../certificates/cluster-security.ts';
@@ -57,10 +57,7 @@ export class RoleServer {
 
   private constructor(process: ProcessContext, description: ProcessDescription, { security, keeper }: ProcessSecurity) {
     const { env, log: logger } = process;
-    const { address, advertisedAddress, isTikvOnly } = defined(
-      description.listeners.rpc,
-      'the process has a gRPC port',
-    );
+    const { address, advertisedAddress } = defined(description.listeners.rpc, 'the process has a gRPC port');
     this.process = process;
     this.links = { clock: env.clock, timers: env.timers, random: env.random, security, logger };
     this.#description = description;
@@ -75,7 +72,8 @@ export class RoleServer {
       clock: env.clock,
       logger,
     });
-    this.grpc = new GrpcServer({ security, guard: this.#guard, logger, isTikvOnly, directStreams: env.timers });
+    const Server = description.adapters?.GrpcServer ?? GrpcServer;
+    this.grpc = new Server({ security, guard: this.#guard, logger, directStreams: env.timers });
     const { 'election-timeout-ms': electionTimeoutMs, 'stall-grace-ms': graceMs } = process.config.raft;
     // Only on a node can SQL stall Raft.
     const probe = this.#hasGateway && graceMs > 0 ? new StallProbe(this.links) : undefined;
@@ -98,6 +96,10 @@ export class RoleServer {
   /** The address that other processes connect to. If the configured port is 0, it is known only after `listen`. */
   get advertisedAddress(): string {
     return this.#advertisedAddress || addressText(this.#address);
+  }
+
+  get storeAdapter(): StoreAdapter | undefined {
+    return this.#description.adapters?.store;
   }
 
   /** Empty if the port is chosen at startup. */

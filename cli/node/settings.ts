@@ -38,7 +38,7 @@ export function gatewayHost(config: Config): string {
 
 /** Throws ConfigError. `flags` are the parsed flags of the command. */
 export function checkNodeSettings(config: Config, flags: object): void {
-  const { node, server, pd, store } = config;
+  const { node, server } = config;
   if (node.addr === '') {
     const given = Object.entries(NODE_FLAGS).flatMap(([name, flag]) => (name in flags ? [flag] : []));
     if (node['advertise-addr'] !== '') given.push('--advertise-addr');
@@ -62,8 +62,6 @@ export function checkNodeSettings(config: Config, flags: object): void {
   if (server.memory) throw new ConfigError('--memory cannot be combined with --addr: a node keeps its data on disk');
   if (server.stores > 1 || server.gateways > 1)
     throw new ConfigError('--stores and --gateways cannot be combined with --addr: use --cores instead');
-  if (pd['tikv-only'] === 'on' || store['tikv-only'] === 'on')
-    throw new ConfigError('tikv-only cannot be combined with --addr: use separate roles');
 }
 
 /** Returns the name of the PD member of the node at `address`. */

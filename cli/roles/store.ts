@@ -79,6 +79,7 @@ function addStoreServices(server: RoleServer, node: StoreNode, pd: GrpcPdClient)
     deadlocks: (request) => host.deadlocks?.handle(request),
     lockWaits: () => host.lockWaits,
     watchClients: (isAbandoned) => host.watchClients(isAbandoned),
+    adapter: server.storeAdapter,
     tracer: server.process.env.tracer,
   });
   addChangeDataService(grpc, { feeds: node.servedFeeds, clusterId: pd.clusterId });
@@ -115,7 +116,7 @@ export async function openStoreComponent(
     statusAddress: server.statusAddress,
     labels: Object.entries(settings.labels).map(([key, value]) => ({ key, value })),
     ...storeOptionsOf(server.process),
-    isTikvOnly: server.grpc.isTikvOnly,
+    adapter: server.storeAdapter,
     consistencyCheckSeconds: settings['consistency-check-interval-s'],
     onFlow: heat.record,
     traffic: heat.traffic,

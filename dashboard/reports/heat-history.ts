@@ -136,9 +136,7 @@ function samplesByTableOrIndex(
   const step = Math.ceil(sum(regions.map(({ samples }) => samples.length)) / MAX_SAMPLES);
   for (const { flow, samples } of regions) {
     for (const isWrite of [false, true]) {
-      const used = samples
-        .filter((sample) => sample.isWrite === isWrite && !sample.isRaw)
-        .filter((_, at) => at % step === 0);
+      const used = samples.filter((sample) => sample.isWrite === isWrite).filter((_, at) => at % step === 0);
       const [reads, writes] = isWrite ? [0, flow.keysWritten / used.length] : [flow.keysRead / used.length, 0];
       for (const { key } of used) {
         const located = locate(key);

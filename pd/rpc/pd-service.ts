@@ -5,13 +5,7 @@ import { type GrpcServer, type Handlers, pdpb } from '../../base/rpc/index.ts';
 import type { PlacementDriver } from '../server/placement-driver.ts';
 import { clusterHandlers } from './cluster-handlers.ts';
 import { gcHandlers } from './gc-handlers.ts';
-import {
-  lookUpHandlers,
-  regionChangeHandlers,
-  serveHeartbeats,
-  serveRegionQueries,
-  tikvOnlySplitHandlers,
-} from './region-handlers.ts';
+import { lookUpHandlers, regionChangeHandlers, serveHeartbeats, serveRegionQueries } from './region-handlers.ts';
 import { PdResponseBuilder } from './responder.ts';
 import { serveTso } from './tso-service.ts';
 
@@ -19,7 +13,7 @@ import { serveTso } from './tso-service.ts';
 export function leaderHandlers(
   driver: PlacementDriver,
   clock: Clock,
-  { guard, isTikvOnly }: Pick<GrpcServer, 'guard' | 'isTikvOnly'>,
+  { guard }: Pick<GrpcServer, 'guard'>,
 ): Handlers<typeof pdpb.PDDefinition> {
   const responder = new PdResponseBuilder(driver.clusterId, guard);
   const nowMs = (): number => clock.nowMs();
@@ -28,7 +22,6 @@ export function leaderHandlers(
       ...clusterHandlers(driver),
       ...lookUpHandlers(driver),
       ...regionChangeHandlers(driver),
-      ...(isTikvOnly && tikvOnlySplitHandlers(driver)),
       ...gcHandlers(driver, nowMs),
     }),
     loadGlobalConfig: ({ names }) =>

@@ -93,18 +93,6 @@ export function regionChangeHandlers(driver: PlacementDriver): PdUnaryHandlers {
   };
 }
 
-/** Like TiKV's PD, counts a key that is already a boundary as unfinished, and returns only the new regions. */
-export function tikvOnlySplitHandlers(driver: PlacementDriver): PdUnaryHandlers {
-  return {
-    splitRegions: async ({ splitKeys }) => {
-      const keys = splitKeys.map(keyFromBytes).filter((key) => driver.getRegion(key)?.region.range.start !== key);
-      const { regionIds } = await driver.splitRegions(keys);
-      const finishedPercentage = BigInt(Math.floor((100 * regionIds.length) / Math.max(1, splitKeys.length)));
-      return { regionsId: regionIds.map(BigInt), finishedPercentage };
-    },
-  };
-}
-
 export function serveHeartbeats(
   driver: PlacementDriver,
   responder: PdResponseBuilder,

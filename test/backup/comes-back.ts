@@ -16,7 +16,7 @@ import { isOnTikv, TIKV_STORES } from '../support/tikv.ts';
 
 const mainScript = join(import.meta.dirname, '..', '..', 'cli', 'shoal.cjs');
 const run = promisify(execFile);
-const PARTS = ['--pd', '1', '--store', String(isOnTikv ? TIKV_STORES : 1), '--sql', '2', '--binlog', '1'];
+const PARTS = ['--pd', '1', '--store', String(isOnTikv ? TIKV_STORES : 1), '--gateways', '2', '--binlog', '1'];
 /** A row on TiKV has at most 6 MiB. */
 const LARGE_ROW_BYTES = (isOnTikv ? 5 : 9) << 20;
 const LOG_CHARACTERS = 8000;

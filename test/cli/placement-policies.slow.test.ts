@@ -52,7 +52,7 @@ async function settled(table: string): Promise<string> {
 before(async () => {
   directory = await mkdtemp(join(tmpdir(), 'shoal-policies-'));
   const stores = ['--store', '6', '--labels', 'region=us/us/eu/eu/asia/asia'];
-  const others = ['--pd', '1', '--sql', '2', '--binlog', '0'];
+  const others = ['--pd', '1', '--gateways', '2', '--binlog', '0'];
   playground = await PlaygroundProcess.start(['--data-dir', directory, ...stores, ...others]);
   [connection, other] = [await connect('sql-1'), await connect('sql-2')];
   await connection.query('CREATE DATABASE d');

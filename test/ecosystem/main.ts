@@ -57,43 +57,32 @@ const sources = join(import.meta.dirname, '..', '..', '..', 'test', 'ecosystem')
 /** A suite that hangs is ended after this time. */
 const TIMEOUT_MS = 10 * 60 * 1000;
 
-/** How the tests of a client are run, and how many stores the cluster behind each variable has. */
-interface Suite {
-  readonly command: readonly [string, ...string[]];
-  readonly storeCounts: Readonly<Record<string, number>>;
-}
-
-const GO_TEST = ['go', 'test', '-count=1', '-v', './...'] as const;
-const RAW_AND_TXN = { RAW_PD: 1, TXN_PD: 3 };
-
+/** The commands that run the tests of TiKV's clients. */
 const suites: Readonly<Record<string, Suite>> = {
-  tikv: { command: GO_TEST, storeCounts: RAW_AND_TXN },
-  'tikv-rust': { command: ['cargo', 'test', '--locked'], storeCounts: RAW_AND_TXN },
+  tikv: ['go', 'test', '-count=1', '-v', './...'],
+  'tikv-rust': ['cargo', 'test', '--locked'],
 };
+type Suite = readonly [string, ...string[]];
 
-/** Runs the client in the folder `name`, for each variable against a cluster of its own. */
-async function runClient(name: string, { command: [tool, ...args], storeCounts }: Suite): Promise<number> {
+/** Runs the client in the folder `name` against three stores. */
+async function runClient(name: string, [tool, ...args]: Suite): Promise<number> {
   if (spawnSync(tool, ['version']).error !== undefined) {
     console.error(`${tool} is not installed: the client in ${name} cannot be run`);
     return 2;
   }
-  let worst = 0;
-  for (const [variable, stores] of Object.entries(storeCounts)) {
-    const cluster = await startCluster({ stores, gateways: 0 });
-    try {
-      const address = `${cluster.pd.host}:${cluster.pd.port}`;
-      const test = spawn(tool, [...args, ...process.argv.slice(3)], {
-        cwd: join(sources, name),
-        env: { CARGO_TARGET_DIR: join(tmpdir(), 'shoal-ecosystem-cargo'), ...process.env, [variable]: address },
-        stdio: ['ignore', 'inherit', 'inherit'],
-        timeout: TIMEOUT_MS,
-      });
-      worst = Math.max(worst, await exitCodeOf(test));
-    } finally {
-      await cluster.stop();
-    }
+  const cluster = await startCluster({ stores: 3, gateways: 0 });
+  try {
+    const address = `${cluster.pd.host}:${cluster.pd.port}`;
+    const test = spawn(tool, [...args, ...process.argv.slice(3)], {
+      cwd: join(sources, name),
+      env: { CARGO_TARGET_DIR: join(tmpdir(), 'shoal-ecosystem-cargo'), ...process.env, TXN_PD: address },
+      stdio: ['ignore', 'inherit', 'inherit'],
+      timeout: TIMEOUT_MS,
+    });
+    return await exitCodeOf(test);
+  } finally {
+    await cluster.stop();
   }
-  return worst;
 }
 
 async function exitCodeOf(child: ChildProcess): Promise<number> {

@@ -174,7 +174,7 @@ export interface ClusterProcesses {
 }
 
 /** The `environment` of a cluster whose PD and stores stand in for TiKV. */
-export const TIKV_ONLY = { SHOAL_PD_TIKV_ONLY: 'on', SHOAL_STORE_TIKV_ONLY: 'on' } as const;
+export const TIKV_ONLY = { TEST_IMITATES_TIKV: 'on' } as const;
 
 export const LOOPBACK: Site = { host: '127.0.0.1', listenHost: '127.0.0.1', wrapper: [] };
 

@@ -55,13 +55,15 @@ async function readUntilReady(child: ChildProcess): Promise<Map<string, RoleLine
 }
 
 function spawnCommand(command: string, args: readonly string[], options: RoleOptions): ChildProcess {
+  const imitatesTikv =
+    options.environment?.['TEST_IMITATES_TIKV'] === 'on' && (command === 'pd' || command === 'store');
   const words = [
     ...(options.wrapper ?? []),
     process.execPath,
     // As `npm start` has it.
     '--v8-pool-size=0',
     ...(options.nodeArguments ?? []),
-    join(options.checkout ?? thisCheckout, 'dist', 'cli', 'shoal.cjs'),
+    join(options.checkout ?? thisCheckout, 'dist', imitatesTikv ? 'test/tikv/imitation/main.js' : 'cli/shoal.cjs'),
     command,
     '--json',
     ...args,

@@ -127,14 +127,6 @@ export class RemoteRegion implements RegionService {
     return this.#call('prewrite', args);
   }
 
-  bufferBatchGet(...args: RegionArguments<'bufferBatchGet'>) {
-    return this.#call('bufferBatchGet', args);
-  }
-
-  flush(...args: RegionArguments<'flush'>) {
-    return this.#call('flush', args);
-  }
-
   ingest(...args: RegionArguments<'ingest'>) {
     return this.#call('ingest', args);
   }

@@ -33,7 +33,7 @@ export interface OpenTransaction {
 /** A row of TiKV's feed, in which a two-phase commit arrives as a prewrite with the values and a commit without them. */
 export interface FeedRow extends CommittedChange {
   readonly type: 'prewrite' | 'commit' | 'rollback' | 'committed';
-  /** The number of the flush that wrote the prewrite in a pipelined transaction, and otherwise 0. */
+  /** The number of the flush that wrote the prewrite in a pipelined transaction of TiKV, and otherwise 0. */
   readonly generation: number;
 }
 

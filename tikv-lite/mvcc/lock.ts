@@ -1,7 +1,7 @@
 /**
  * Percolator locks and their encoding. A lock exists on a key from its prewrite (or pessimistic lock) until its commit.
  *
- *   kind(1) flags(1) start_ts(8) for_update_ts(8) min_commit_ts(8) ttl(4) txn size(4) generation(4) primary
+ *   kind(1) flags(1) start_ts(8) for_update_ts(8) min_commit_ts(8) ttl(4) txn size(4) zero(4) primary
  *   [secondaries] [statement order(6)] value
  *
  * Keys are encoded as length(4) ‖ bytes. Pessimistic locks live in memory (see txn/lock-table.ts) and have a record
@@ -40,8 +40,6 @@ export interface Lock {
   /** The transaction will not commit below this timestamp. 0 means no bound. */
   readonly minCommitTs: Ts;
   readonly txnSize: number;
-  /** Greater than 0 in pipelined transactions: the number of the flush that wrote the lock. */
-  readonly generation: number;
   /** Present (in secondaries' locks empty) for async commit. */
   readonly secondaries?: readonly Key[] | undefined;
   /** Taken on a version newer than the requested for_update_ts. */
@@ -82,9 +80,9 @@ export function isPutLockRecord(record: Uint8Array): boolean {
   return KINDS[record[0]!] === 'put';
 }
 
-/** Returns whether a prewrite lock belongs to a large transaction that is not pipelined. */
+/** Returns whether a prewrite lock belongs to a large transaction. */
 export function isLargeTransactionRecord(record: Uint8Array): boolean {
-  return readUint32(record, 30) > LARGE_TRANSACTION_LOCKS && readUint32(record, 34) === 0;
+  return readUint32(record, 30) > LARGE_TRANSACTION_LOCKS;
 }
 
 export function isMinCommitTsAbove(record: Uint8Array, high: number, low: number): boolean {
@@ -126,7 +124,7 @@ export function encodeLock(lock: Lock, space = sharedAllocator): Uint8Array {
   writeTs(bytes, 18, lock.minCommitTs);
   writeUint32(bytes, 26, lock.ttlMs);
   writeUint32(bytes, 30, lock.txnSize);
-  writeUint32(bytes, 34, lock.generation);
+  writeUint32(bytes, 34, 0);
   let at = writeKey(bytes, LOCK_HEADER_BYTES, lock.primary);
   if (secondaries !== undefined) {
     writeUint32(bytes, at, secondaries.length);
@@ -179,7 +177,6 @@ export function decodeLock(record: Uint8Array): Lock {
     minCommitTs: readTs(bytes, 18),
     ttlMs: readUint32(bytes, 26),
     txnSize: readUint32(bytes, 30),
-    generation: readUint32(bytes, 34),
     secondaries,
     order,
     lockedWithConflict: (flags & LOCKED_WITH_CONFLICT) !== 0 || undefined,
@@ -218,7 +215,6 @@ export function pessimisticLockOf(
     forUpdateTs: lock.forUpdateTs,
     minCommitTs: lock.minCommitTs ?? NO_TS,
     txnSize: 0,
-    generation: 0,
     secondaries: undefined,
     lockedWithConflict: lock.lockedWithConflict,
     order: undefined,

@@ -1,22 +1,18 @@
 /**
  * Deletes the data in the key range of a removed replica. It deletes in small batches, and checks before each one that
  * no new replica has taken over the range.
- *
- * RawKV data is stored in its own column family, under the keys in which region ranges are expressed. Transactional
- * data is stored under the decoded user keys, so the range is converted for those column families.
  */
 
 import type { Key, KeyRange } from '../../base/index.ts';
 import type { Region } from '../../pd/index.ts';
 import type { KvEngine } from '../kv/kv-engine.ts';
-import { rawRange } from '../kv/raw-keys.ts';
 import { FAMILIES, familyRange } from '../mvcc/keys.ts';
 import { userRangeOf } from './region-keys.ts';
 
 /** Returns the engine key ranges that hold the data of a range of region keys. */
 export function engineRangesOf(range: KeyRange): readonly KeyRange[] {
   const userRange = userRangeOf(range);
-  return [...FAMILIES.map((family) => familyRange(family, userRange)), rawRange(range)];
+  return FAMILIES.map((family) => familyRange(family, userRange));
 }
 
 /** Returns the parts of `range` that are outside `regions`, which must be in key order. */

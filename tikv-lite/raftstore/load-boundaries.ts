@@ -19,7 +19,7 @@ const MAX_SHIFT = 0.15;
 const COLUMN_BYTES = 8;
 
 function sortedTableKeys(samples: readonly LoadSample[]): readonly Key[] {
-  const keys = samples.flatMap(({ key, isRaw }) => (isRaw || tableIdOfKey(key) === undefined ? [] : [key]));
+  const keys = samples.flatMap(({ key }) => (tableIdOfKey(key) === undefined ? [] : [key]));
   return keys.length < MIN_SAMPLES ? [] : keys.sort(compareStrings);
 }
 

@@ -9,7 +9,6 @@
 import type { Key } from '../../base/index.ts';
 import { LOAD_SAMPLE_KEY_COUNT, loadOfRead, loadOfWrite } from '../../pd/index.ts';
 import type { WriteOperation } from '../kv/kv-engine.ts';
-import { RAW_FAMILY } from '../kv/raw-keys.ts';
 import { DATA_FAMILY, LOCK_FAMILY } from '../mvcc/keys.ts';
 import { regionKeyOf } from './region-keys.ts';
 
@@ -24,9 +23,8 @@ const MAX_LOAD_SHARE_AFTER_SPLIT = 0.8;
 /** Multiples of the golden ratio vary the stride, so that the samples do not follow the period of a workload. */
 const GOLDEN_RATIO = 0.618_033_988_75;
 
-/** One sampled request. Its keys are user keys or raw keys. */
+/** One sampled request. Its keys are user keys. */
 export interface LoadSample {
-  readonly isRaw: boolean;
   readonly isWrite: boolean;
   /** The key to which the load is attributed. */
   readonly key: Key;
@@ -46,11 +44,11 @@ export class LoadSampler {
   #requestsUntilSample = INITIAL_SAMPLING_STRIDE;
   #totalSampleCount = 0;
 
-  /** Records a read or a lock request at a user key, or at a raw key. */
-  noteRead(key: Key, keys: number, bytes: number, isRaw: boolean): void {
+  /** Records a read or a lock request at a user key. */
+  noteRead(key: Key, keys: number, bytes: number): void {
     this.#requestsUntilSample -= loadOfRead(1, keys, bytes);
     if (this.#requestsUntilSample > 0) return;
-    this.#add({ isRaw, isWrite: false, key, first: key, last: key, fixedShare: 0, isOnePhase: false });
+    this.#add({ isWrite: false, key, first: key, last: key, fixedShare: 0, isOnePhase: false });
   }
 
   /** Records an applied write. It counts twice, because the leader both prepares and applies it. */
@@ -99,7 +97,7 @@ function sampleOfWrite(
   const families = new Set<string>();
   for (const { key } of operations) {
     const family = key.charAt(0);
-    if (family !== DATA_FAMILY && family !== LOCK_FAMILY && family !== RAW_FAMILY) continue;
+    if (family !== DATA_FAMILY && family !== LOCK_FAMILY) continue;
     families.add(family);
     keys.push(key.slice(1) as Key);
   }
@@ -107,8 +105,7 @@ function sampleOfWrite(
   if (key === undefined) return undefined;
   const first = keys.reduce((a, b) => (b < a ? b : a));
   const last = keys.reduce((a, b) => (b > a ? b : a));
-  const isRaw = families.has(RAW_FAMILY);
-  return { isRaw, isWrite: true, key, first, last, fixedShare, isOnePhase: !isRaw && !families.has(LOCK_FAMILY) };
+  return { isWrite: true, key, first, last, fixedShare, isOnePhase: !families.has(LOCK_FAMILY) };
 }
 
 /**
@@ -137,10 +134,7 @@ export function writesSpanningSplit(samples: readonly LoadSample[], splitKey: Ke
 }
 
 function withRegionKeys(sample: LoadSample): LoadSample {
-  const convert = (key: Key): Key => {
-    const prefix = key.slice(0, MAX_KEY_BYTES) as Key;
-    return sample.isRaw ? prefix : regionKeyOf(prefix);
-  };
+  const convert = (key: Key): Key => regionKeyOf(key.slice(0, MAX_KEY_BYTES) as Key);
   return { ...sample, key: convert(sample.key), first: convert(sample.first), last: convert(sample.last) };
 }
 

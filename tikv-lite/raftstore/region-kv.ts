@@ -3,7 +3,7 @@
  * leader, and replicated, durable, ordered writes.
  *
  * `regionRange` is expressed in user keys. Operations use the keys of the storage engine: a column family byte,
- * followed by a RawKV key or by a user key, which may be escaped and have a timestamp suffix. The caller must send each
+ * followed by a user key, which may be escaped and have a timestamp suffix. The caller must send each
  * key to the right region. If a split or merge is applied between proposing a write and applying it, the epoch check
  * rejects the write.
  */
@@ -74,10 +74,10 @@ export interface RegionKv {
   waitForBulkCapacity?(): Promise<void> | undefined;
 
   /**
-   * Records a read of `keys` pairs and `bytes` bytes, starting at the user key or raw key `from`, for statistics and
+   * Records a read of `keys` pairs and `bytes` bytes, starting at the user key `from`, for statistics and
    * load-based splits.
    */
-  noteRead?(from: Key, keys: number, bytes: number, isRaw?: boolean): void;
+  noteRead?(from: Key, keys: number, bytes: number): void;
 
   /** Records a lock request that returns no data. For load balancing it is a read, as it also costs only the leader. */
   noteLock?(from: Key, keys: number): void;

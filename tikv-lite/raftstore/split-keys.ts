@@ -1,13 +1,12 @@
 /**
  * Finds split keys that divide a region into parts of equal size, without scanning the region. The storage engine can
  * cheaply estimate the size of the data below any key. Each split point is therefore found by binary search between the
- * region's first and last key, and is then moved to the next existing key. A split key is always a whole user key or
- * RawKV key, so all versions of a key stay in one region.
+ * region's first and last key, and is then moved to the next existing key. A split key is always a whole user key,
+ * so all versions of a key stay in one region.
  */
 
-import { bytesOfPairs, type Key, type KeyRange, type KvPair } from '../../base/index.ts';
+import { bytesOfPairs, type Key, type KeyRange } from '../../base/index.ts';
 import type { KvEngine } from '../kv/kv-engine.ts';
-import { rawRange, userKeyOfRaw } from '../kv/raw-keys.ts';
 import { DATA_FAMILY, familyRange, plainUserKey } from '../mvcc/keys.ts';
 import { engineRangesOf } from './clear-data.ts';
 import { regionKeyOf, userRangeOf } from './region-keys.ts';
@@ -25,31 +24,17 @@ export async function estimateBytes(engine: KvEngine, range: KeyRange): Promise<
   return sum;
 }
 
-/** The engine key range of the rows in a range of region keys, and the mapping back to region keys. */
-interface EngineRowRange {
-  readonly range: KeyRange;
-  regionKey(engineKey: Key): Key;
-}
-
-function engineRowRanges(range: KeyRange): readonly EngineRowRange[] {
-  return [
-    { range: familyRange(DATA_FAMILY, userRangeOf(range)), regionKey: (key) => regionKeyOf(plainUserKey(key)) },
-    { range: rawRange(range), regionKey: userKeyOfRaw },
-  ];
+/** Returns the engine key range of the rows in a range of region keys. */
+function rowRangeOf(range: KeyRange): KeyRange {
+  return familyRange(DATA_FAMILY, userRangeOf(range));
 }
 
 /** Estimates the number of keys in a range of `bytes` bytes, from the size of sample pairs at both ends. */
 export async function estimateKeys(engine: KvEngine, range: KeyRange, bytes: number): Promise<number> {
-  const sample: KvPair[] = [];
-  let isWhole = true;
-  for (const rows of engineRowRanges(range)) {
-    const first = await engine.scan(rows.range, SAMPLED_PAIRS, false);
-    sample.push(...first);
-    if (first.length < SAMPLED_PAIRS) continue;
-    isWhole = false;
-    sample.push(...(await engine.scan(rows.range, SAMPLED_PAIRS, true)));
-  }
-  if (isWhole) return sample.length;
+  const rows = rowRangeOf(range);
+  const first = await engine.scan(rows, SAMPLED_PAIRS, false);
+  if (first.length < SAMPLED_PAIRS) return first.length;
+  const sample = [...first, ...(await engine.scan(rows, SAMPLED_PAIRS, true))];
   return Math.ceil(bytes / (bytesOfPairs(sample) / sample.length));
 }
 
@@ -77,12 +62,8 @@ export async function findSplitKeys(engine: KvEngine, range: KeyRange, parts: nu
 
 /** The region key of the first row of a range, in scan order. */
 async function firstRow(engine: KvEngine, range: KeyRange, { reverse = false } = {}): Promise<Key | undefined> {
-  const keys: Key[] = [];
-  for (const rows of engineRowRanges(range)) {
-    const [pair] = await engine.scan(rows.range, 1, reverse);
-    if (pair !== undefined) keys.push(rows.regionKey(pair.key));
-  }
-  return keys.sort().at(reverse ? -1 : 0);
+  const [pair] = await engine.scan(rowRangeOf(range), 1, reverse);
+  return pair && regionKeyOf(plainUserKey(pair.key));
 }
 
 /** `excessAt` returns how many bytes too many are below a region key, or 0 if it is close enough. */

@@ -1,7 +1,7 @@
 /**
  * The gRPC service cdcpb.ChangeData, the store's CDC endpoint. A stream may register many regions; a request id may
  * cover several regions, and a region may have several request ids. All commits are sent as COMMITTED rows, whatever
- * their commit protocol. In the TiKV-only mode, the rows are those that TiKV sends.
+ * their commit protocol.
  */
 
 import { NO_TS, type RegionId, type Ts } from '../../base/index.ts';

@@ -37,7 +37,6 @@ function valueBytes(message: Message): number {
   if ('value' in value) return value.value.length;
   if ('data' in value) return value.data.length;
   if ('pairs' in value) return sumValueBytes(value.pairs);
-  if ('kvs' in value) return sumValueBytes(value.kvs);
   if ('mutations' in value) return sumValueBytes(value.mutations);
   if ('pages' in value) return value.pages.reduce((bytes, { pairs }) => bytes + sumValueBytes(pairs), 0);
   return 0;

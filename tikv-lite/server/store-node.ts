@@ -10,17 +10,18 @@
 import {
   defined,
   type Env,
+  type Logger,
   MIN_KEY,
   NEWEST_FEATURE_VERSION,
   type PeerId,
   pause,
   reportIfBug,
   type StoreId,
+  type Timers,
   type Ts,
 } from '../../base/index.ts';
 import { type PdClient, type StoreDescriptor, withFeatureVersion } from '../../pd/index.ts';
 import { RegionFeeds } from '../feed/region-feeds.ts';
-import { TikvOnlyFeeds } from '../feed/tikv-only-feeds.ts';
 import { PeriodicChecks } from '../raftstore/consistency/periodic-checks.ts';
 import {
   type Bootstrap,
@@ -29,7 +30,7 @@ import {
   type StoredIdentity,
   type StoreOptions,
 } from '../raftstore/open-store.ts';
-import type { RegionKv } from '../raftstore/region-kv.ts';
+import type { RegionKv, RegionObserver } from '../raftstore/region-kv.ts';
 import { SplitChecker, type SplitLimits } from '../raftstore/split-checker.ts';
 import type { Store } from '../raftstore/store.ts';
 import { StoreError } from '../raftstore/store-error.ts';
@@ -45,7 +46,6 @@ import { type ClusterDeadlocks, RegionHost } from '../txn/region-host.ts';
 import { ResolvedTsWorker } from '../txn/resolved-ts-worker.ts';
 import { SafeTimestamps } from '../txn/safe-timestamps.ts';
 import { StoreKvService } from '../txn/store-kv-service.ts';
-import { TikvOnlyService } from '../txn/tikv-only-service.ts';
 import { WriteQuota } from '../txn/write-quota.ts';
 import { DiskUsage } from './disk-usage.ts';
 import { HealthMonitor } from './health-monitor.ts';
@@ -54,6 +54,16 @@ import { PdWorker, type StoreUsage } from './pd-worker.ts';
 import { refuseRetiredStores, tryRefuseRetiredStores } from './retired-stores.ts';
 import { StoreFeatures } from './store-features.ts';
 import type { FlowListener } from './store-flow.ts';
+import type { TxnCommands } from './txn-commands.ts';
+
+/** Replaces what clients see of a store. Tests use it to stand in for TiKV. */
+export interface StoreAdapter {
+  /** Is reported instead of the store's version and feature version. */
+  readonly build: Pick<StoreDescriptor, 'version' | 'tikvBuild'>;
+  kv(service: KvService, freeDiskBytes: () => number): KvService;
+  feeds(feeds: RegionFeeds, timers: Timers, store: () => Store): RegionObserver & StoreNode['servedFeeds'];
+  commands(commands: TxnCommands, kv: KvService, logger: Logger | undefined): TxnCommands;
+}
 
 export interface StoreNodeOptions extends Omit<StoreOptions, 'bootstrap' | 'features'> {
   /** Must not be shared with another store, because commands for its regions arrive through it. */
@@ -64,8 +74,7 @@ export interface StoreNodeOptions extends Omit<StoreOptions, 'bootstrap' | 'feat
   /** host:port of its status port; '' when it has none. */
   readonly statusAddress?: string | undefined;
   readonly labels?: StoreDescriptor['labels'] | undefined;
-  /** The store identifies itself as TiKV does, announces no feature version, and imitates TiKV's commands and change feed. */
-  readonly isTikvOnly?: boolean | undefined;
+  readonly adapter?: StoreAdapter | undefined;
   /** The memory for recent changes, from which change feeds resume without a scan. */
   readonly recentBytes?: number | undefined;
   /** When regions are split; by default as in TiKV. */
@@ -91,8 +100,6 @@ export interface StoreNodeOptions extends Omit<StoreOptions, 'bootstrap' | 'feat
 
 /** The TiKV version that the store reports to clients and PD. */
 const TIKV_VERSION = '8.5.0';
-/** TiKV reports the Git commit of its build, by which clients tell it from Shoal's stores. */
-const TIKV_EMULATION_BUILD = { version: '8.5.7', tikvBuild: 'shoal-tikv-only' } as const;
 /** How long a closing store waits for others to take its regions over. */
 const LEADER_TRANSFER_TIMEOUT_MS = 3000;
 const LEADER_TRANSFER_POLL_MS = 50;
@@ -112,7 +119,7 @@ export interface StoreNode {
   readonly gcSafePoint: Ts;
   /** The change feeds of the regions that it leads. */
   readonly feeds: RegionFeeds;
-  /** The feeds that subscribers connect to, which differ from `feeds` in the TiKV-only mode. */
+  /** The feeds that subscribers connect to, which an adapter may replace. */
   readonly servedFeeds: Pick<RegionFeeds, 'connect' | 'close'>;
   /**
    * Resolves when PD knows the store and its address. Rejects with DiskError, with PdError if PD refuses the store, or
@@ -179,17 +186,14 @@ async function assembleStoreNode(
     },
   });
   const feeds = new RegionFeeds({ host, oracle: pd, timers: env.timers, recentBytes: options.recentBytes, features });
-  const tikvFeeds =
-    options.isTikvOnly === true
-      ? [new TikvOnlyFeeds({ feeds, timers: env.timers, store: () => defined(store, 'the store is open') })]
-      : [];
-  const observers = [host, feeds, ...tikvFeeds, worker, ...(options.observers ?? [])];
+  const adaptedFeeds = options.adapter?.feeds(feeds, env.timers, () => defined(store, 'the store is open'));
+  const observers = [host, feeds, ...(adaptedFeeds ? [adaptedFeeds] : []), worker, ...(options.observers ?? [])];
   store = await openStore(env, { ...options, bootstrap, features, observers });
   const safe = new SafeTimestamps();
   const collector = new GcWorker({ host, pd, timers: env.timers, logger });
   const service = new StoreKvService(store, host, new WriteQuota(), safe, () => collector.safePoint, activity);
   const { loop } = store;
-  const kv = options.isTikvOnly === true ? new TikvOnlyService(service, () => loop.freeDiskBytes) : service;
+  const kv = options.adapter?.kv(service, () => loop.freeDiskBytes) ?? service;
   const { leaderChecks: client, resolvedTsIntervalMs: intervalMs } = options;
   const { timers } = env;
   const proved = (): void => feeds.onLeadershipConfirmed();
@@ -209,7 +213,7 @@ async function assembleStoreNode(
     await features.start();
   });
   registered.catch(reportIfBug);
-  const [servedFeeds = feeds] = tikvFeeds;
+  const servedFeeds = adaptedFeeds ?? feeds;
   return {
     storeId,
     store,
@@ -268,16 +272,14 @@ async function resolveStoreIdentity(
 /** Returns the store metadata that is sent to PD. */
 export function storeDescriptorOf(
   { clock }: Pick<Env, 'clock'>,
-  options: Pick<StoreNodeOptions, 'address' | 'statusAddress' | 'labels' | 'isTikvOnly'>,
+  options: Pick<StoreNodeOptions, 'address' | 'statusAddress' | 'labels' | 'adapter'>,
   featureVersion = NEWEST_FEATURE_VERSION,
 ): Omit<StoreDescriptor, 'storeId'> {
   return {
     address: options.address,
     statusAddress: options.statusAddress ?? '',
     state: 'up',
-    ...(options.isTikvOnly === true
-      ? TIKV_EMULATION_BUILD
-      : { version: withFeatureVersion(TIKV_VERSION, featureVersion) }),
+    ...(options.adapter?.build ?? { version: withFeatureVersion(TIKV_VERSION, featureVersion) }),
     labels: options.labels ?? [],
     startedAtMs: clock.nowMs(),
     lastHeartbeatMs: 0,

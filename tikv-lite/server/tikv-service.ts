@@ -28,7 +28,6 @@ import {
 import type { PdClient, Region } from '../../pd/index.ts';
 import { rangeFromProto, regionToProto } from '../../pd/rpc/index.ts';
 import { clipRange, endOf } from '../kv/key-tree.ts';
-import { rawRange } from '../kv/raw-keys.ts';
 import { regionKeyOf } from '../raftstore/region-keys.ts';
 import type { RegionAdmin } from '../raftstore/region-kv.ts';
 import type { KvService } from '../txn/kv-service.ts';
@@ -42,10 +41,8 @@ import { FORWARDED_HOST_HEADER, Forwarder } from './forwarding.ts';
 import { addDeadlockService, type DeadlockHandler, waitToProto } from './grpc-deadlock-client.ts';
 import { LeaderCheckReceiver } from './leader-check-deltas.ts';
 import { type RaftReceiver, raftHandlers } from './raft-handlers.ts';
-import { rawCommands } from './raw-commands.ts';
 import { splitInSteps } from './split-in-steps.ts';
-import { tikvOnlyCommands } from './tikv-only-commands.ts';
-import { tikvOnlyCoprocessor } from './tikv-only-coprocessor.ts';
+import type { StoreAdapter } from './store-node.ts';
 import { withTracing } from './traced-commands.ts';
 import { type TxnCommands, txnCommands } from './txn-commands.ts';
 import { TxnOwners } from './txn-owners.ts';
@@ -69,6 +66,7 @@ export interface TikvServiceOptions extends RpcContext {
   readonly lockWaits?: (() => readonly LockWait[]) | undefined;
   /** Receives the function that tells whether the client of a transaction is gone. */
   readonly watchClients?: ((isAbandoned: (startTs: Ts) => boolean) => void) | undefined;
+  readonly adapter?: StoreAdapter | undefined;
   readonly tracer?: Tracer | undefined;
 }
 
@@ -88,11 +86,7 @@ export function addTikvService(server: GrpcServer, options: TikvServiceOptions):
   server.onClose(() => owners.close());
   options.watchClients?.((startTs) => owners.isAbandoned(startTs));
   const own = txnCommands(kv, store, logger);
-  const txn = withTracing(
-    options.tracer,
-    server.isTikvOnly ? tikvOnlyCommands({ ...own, coprocessor: tikvOnlyCoprocessor(kv, logger) }) : own,
-  );
-  const raw = rawCommands(kv, logger);
+  const txn = withTracing(options.tracer, options.adapter?.commands(own, kv, logger) ?? own);
   let feedbacks = 0n;
   const getHealthFeedback = (): kvrpcpb.GetHealthFeedbackResponse => {
     const slowScore = Math.floor(store.flow.slowScore);
@@ -100,7 +94,6 @@ export function addTikvService(server: GrpcServer, options: TikvServiceOptions):
   };
   const commands: CommandTable = {
     ...txn,
-    ...raw,
     getHealthFeedback: () => Promise.resolve(getHealthFeedback()),
     broadcastTxnStatus: () => Promise.resolve({}),
     empty: ({ testId }) => Promise.resolve({ testId }),
@@ -108,7 +101,7 @@ export function addTikvService(server: GrpcServer, options: TikvServiceOptions):
   const { guard } = server;
   const forwarder = new Forwarder(options);
   server.add(tikvpb.TikvDefinition, {
-    ...withClusterCheck(guard, { ...txnMethods(txn), ...raw, ...storeMethods(options), getHealthFeedback }),
+    ...withClusterCheck(guard, { ...txnMethods(txn), ...storeMethods(options), getHealthFeedback }),
     ...raftHandlers(store, logger),
     batchCommands: (stream) => {
       const target = stream.header(FORWARDED_HOST_HEADER) ?? '';
@@ -144,8 +137,6 @@ function txnMethods(txn: TxnCommands): TikvHandlers {
     kvBatchGet: txn.batchGet,
     kvScan: txn.scan,
     kvPrewrite: txn.prewrite,
-    kvFlush: txn.flush,
-    kvBufferBatchGet: txn.bufferBatchGet,
     kvCommit: txn.commit,
     kvCleanup: txn.cleanup,
     kvBatchRollback: txn.batchRollback,
@@ -216,11 +207,11 @@ function storeMethods({ store, kv, safe, pd, clock, timers, lockWaits, logger }:
 }
 
 /** Returns the sorted, distinct split keys that are strictly inside the region. */
-function splitKeysOf({ splitKeys, splitKey, isRawKv }: kvrpcpb.SplitRegionRequest, range: KeyRange): Key[] {
+function splitKeysOf({ splitKeys, splitKey }: kvrpcpb.SplitRegionRequest, range: KeyRange): Key[] {
   const asked = splitKeys.length > 0 ? splitKeys : [splitKey];
   const keys = new Set<Key>();
   for (const bytes of asked) {
-    const key = isRawKv ? keyFromBytes(bytes) : regionKeyOf(keyFromBytes(bytes));
+    const key = regionKeyOf(keyFromBytes(bytes));
     if (key > range.start && (range.end === undefined || key < range.end)) keys.add(key);
   }
   return [...keys].sort();
@@ -228,8 +219,6 @@ function splitKeysOf({ splitKeys, splitKey, isRawKv }: kvrpcpb.SplitRegionReques
 
 /** Destroys the part of the range that the region holds. */
 async function destroyRangeInRegion(kv: KvService, region: RegionAdmin, range: KeyRange): Promise<void> {
-  const raw = clipRange(range, region.region.range);
-  if (raw.start < endOf(raw)) await region.destroyRange(rawRange(raw));
   const part = clipRange(range, region.regionRange);
   const context = { regionId: region.regionId, epoch: region.epoch, peer: region.peer };
   if (part.start < endOf(part)) await kv.handle(context, 'destroyRange', [part]);

@@ -33,7 +33,7 @@ import {
 } from './convert/basics.ts';
 import { ingestFromProto } from './convert/ingest.ts';
 import { keyErrorToProto, lockInfoToProto } from './convert/key-error.ts';
-import { flushFromProto, prewriteFromProto } from './convert/prewrite.ts';
+import { prewriteFromProto } from './convert/prewrite.ts';
 import {
   checkRangesFromProto,
   lockRangesFromProto,
@@ -110,24 +110,11 @@ export function txnCommands(kv: KvService, store: RegionsOfStore, logger: Logger
       }
     }),
 
-    flush: answering(kvrpcpb.FlushResponse, async (request: kvrpcpb.FlushRequest) => {
-      const decoded = flushFromProto(request);
-      if (typeof decoded === 'string') return { errors: [invalidRequestError(decoded)] };
-      const reply = await kv.handle(contextFromProto(request.context), 'flush', [decoded]);
-      return { errors: reply.kind === 'failed' ? reply.errors.map(keyErrorToProto) : [] };
-    }),
-
     ingest: answering(kvrpcpb.IngestResponse, async (request: kvrpcpb.IngestRequest) => {
       const decoded = ingestFromProto(request);
       if (typeof decoded === 'string') return { error: decoded, rejected: [] };
       const rejected = await kv.handle(contextFromProto(request.context), 'ingest', [decoded]);
       return { error: '', rejected: rejected.map((key) => keyToBytes(key)) };
-    }),
-
-    bufferBatchGet: answering(kvrpcpb.BufferBatchGetResponse, async (request: kvrpcpb.BufferBatchGetRequest) => {
-      const args = [keysFromBytes(request.keys), request.version as Ts] as const;
-      const pairs = await kv.handle(contextFromProto(request.context), 'bufferBatchGet', [...args]);
-      return { pairs: pairs.map(pairToProto) };
     }),
 
     commit: answering(kvrpcpb.CommitResponse, async (request: kvrpcpb.CommitRequest) => {
@@ -261,7 +248,6 @@ export function txnCommands(kv: KvService, store: RegionsOfStore, logger: Logger
         primary: keyFromBytes(request.primaryLock),
         startTs: request.startVersion as Ts,
         adviseTtlMs: ttlFromProto(request.adviseLockTtl),
-        minCommitTs: request.minCommitTs as Ts,
       };
       const reply = await kv.handle(contextFromProto(request.context), 'txnHeartBeat', [command]);
       if (reply.kind === 'ok') return { lockTtl: BigInt(reply.ttlMs) };

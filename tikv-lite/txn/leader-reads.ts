@@ -12,7 +12,6 @@ import {
   isPromise,
   type Key,
   type KeyRange,
-  type KvPair,
   MAX_TS,
   suppressUnhandled,
   type Timers,
@@ -27,7 +26,6 @@ import type { BoundedRange } from '../kv/key-tree.ts';
 import type { KvReader } from '../kv/kv-engine.ts';
 import type { PackedPairs } from '../kv/packed-pairs.ts';
 import { borrowKeys, borrowPage, borrowRanges } from '../mvcc/borrowed-reads.ts';
-import { readFlushed } from '../mvcc/commands/flush.ts';
 import { readPageThroughLocks, readsThrough } from '../mvcc/committed-locks.ts';
 import { lockKey } from '../mvcc/keys.ts';
 import { decodeLock, type Lock, lockInfo } from '../mvcc/lock.ts';
@@ -257,12 +255,6 @@ export class LeaderReads implements CoprocessorRegion {
   #getLatestOfLockedKey(key: Key, lock: Lock): ValueOrPromise<PointRead> {
     if (this.#latches.isFree(key)) return new LockedRead(lockInfo(key, lock));
     return this.#latches.whenReleased(key).then(() => this.getLatest(key));
-  }
-
-  /** Reads applied locks only, so the writes of a flush are not visible before its response. */
-  bufferBatchGet(keys: readonly Key[], startTs: Ts): readonly KvPair[] {
-    checkKeys(this.#kv, keys);
-    return readFlushed(this.#getReader(), keys, startTs);
   }
 
   /** Yields to the event loop. */

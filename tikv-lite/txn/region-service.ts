@@ -5,7 +5,7 @@
  * Every call may throw or reject with RegionError. The client then reroutes, backs off, or reports 'undetermined'.
  */
 
-import type { Key, KeyRange, KvPair, StoreId, TableId, Ts, ValueOrPromise } from '../../base/index.ts';
+import type { Key, KeyRange, StoreId, TableId, Ts, ValueOrPromise } from '../../base/index.ts';
 import type { FixedWidthPairs } from '../../engine/index.ts';
 import type { CoprocessorReply, CoprocessorRequest } from '../coprocessor/request.ts';
 import type { BorrowedPage, BorrowedPairs, BorrowedRanges } from '../kv/borrowed-pairs.ts';
@@ -14,7 +14,6 @@ import type { PackedPairs } from '../kv/packed-pairs.ts';
 import type { SecondaryLocks } from '../mvcc/commands/check-secondary-locks.ts';
 import type { CheckTxnStatusRequest, TxnStatus } from '../mvcc/commands/check-txn-status.ts';
 import type { CommitRequest, TransactionKeys } from '../mvcc/commands/commit.ts';
-import type { FlushRequest } from '../mvcc/commands/flush.ts';
 import type { IngestRequest } from '../mvcc/commands/ingest.ts';
 import type {
   PessimisticLockRequest,
@@ -42,9 +41,6 @@ export type PrewriteReply =
   | { readonly kind: 'failed'; readonly errors: readonly KeyError[] }
   /** A new leader has not yet synced max_ts. The client retries or uses two-phase commit. */
   | { readonly kind: 'max-timestamp-not-synced' };
-
-/** Failed: nothing was written. */
-export type FlushReply = { readonly kind: 'ok' } | { readonly kind: 'failed'; readonly errors: readonly KeyError[] };
 
 export type PessimisticLockReply =
   | {
@@ -165,12 +161,6 @@ export interface RegionService extends RegionReads {
   /** Returns the first pages of the leading ranges. Only stores with the feature `SCANS_RANGES` know it. */
   scanRanges(request: ScanRangesRequest): Promise<ScanRangesReply>;
 
-  /**
-   * Returns the values that the transaction has flushed for `keys`, in key order and without duplicates. An empty value
-   * is a deletion.
-   */
-  bufferBatchGet(keys: readonly Key[], startTs: Ts): ValueOrPromise<readonly KvPair[]>;
-
   /** Evaluates a DAG over the region. Returns a lock if one blocks the first read. */
   coprocessor(request: CoprocessorRequest): ValueOrPromise<CoprocessorReply | LockedRead>;
 
@@ -180,10 +170,6 @@ export interface RegionService extends RegionReads {
    */
   reserveCommit(request: ReserveCommitRequest): ValueOrPromise<Ts>;
   prewrite(request: PrewriteRequest): ValueOrPromise<PrewriteReply>;
-  /**
-   * Writes the locks of a pipelined transaction that is still running. Locks of an equal or later generation are kept.
-   */
-  flush(request: FlushRequest): ValueOrPromise<FlushReply>;
   /**
    * Writes pairs as versions older than every transaction, and returns the keys that it rejected. Only stores with the
    * feature `INGESTS` know it.

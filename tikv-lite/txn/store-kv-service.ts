@@ -199,9 +199,8 @@ export class StoreKvService implements KvService, OwnStore {
         const [request] = args as RegionArguments<'checkTxnStatus'>;
         return region.checkTxnStatus({ ...request, isAbandoned: this.#host.concurrency.isAbandoned(request.lockTs) });
       }
-      case 'prewrite':
-      case 'flush': {
-        const [request] = args as RegionArguments<'prewrite' | 'flush'>;
+      case 'prewrite': {
+        const [request] = args as RegionArguments<'prewrite'>;
         if (!rangeContains(region.range, request.primary))
           this.activity?.countCrossRegionCommit(kv.regionId, request.primary);
         return this.#writeQuota.run(kv.regionId, sizeOfMutations(request), () => command.apply(region, args));

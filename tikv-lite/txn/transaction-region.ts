@@ -27,7 +27,6 @@ import type { CoprocessorRequest } from '../coprocessor/request.ts';
 import { checkSecondaryLocks } from '../mvcc/commands/check-secondary-locks.ts';
 import { type CheckTxnStatusRequest, checkTxnStatus } from '../mvcc/commands/check-txn-status.ts';
 import { type CommandResult, type CommitRequest, commit, type TransactionKeys } from '../mvcc/commands/commit.ts';
-import { type FlushRequest, flushToPrewriteRequest } from '../mvcc/commands/flush.ts';
 import { type IngestRequest, ingest, ingestFixedWidth } from '../mvcc/commands/ingest.ts';
 import {
   type PessimisticLockRequest,
@@ -126,12 +125,6 @@ export class TransactionRegion extends LeaderReads implements RegionService, Reg
 
   prewrite(request: PrewriteRequest): ValueOrPromise<PrewriteReply> {
     return this.#context.prewrites.run(request);
-  }
-
-  flush(request: FlushRequest): ReturnType<RegionService['flush']> {
-    return chain(this.prewrite(flushToPrewriteRequest(request)), (reply) =>
-      reply.kind === 'failed' ? reply : { kind: 'ok' },
-    );
   }
 
   commit(request: CommitRequest): ValueOrPromise<OkOrFailed> {

@@ -15,7 +15,7 @@ import {
   UTC,
 } from '../../../engine/index.ts';
 import type { TableName } from '../../../parser/index.ts';
-import { crc64, type Reader } from '../../../tikv-lite/index.ts';
+import type { Reader } from '../../../tikv-lite/index.ts';
 import { rowBinder } from '../../planning/binder/table-expression.ts';
 import {
   checkIndexes,
@@ -34,6 +34,7 @@ import { MAX_REPLANS } from '../state/limits.ts';
 import type { Session } from '../state/session.ts';
 import { StatementRun } from '../state/statement-run.ts';
 import type { CommandResult } from './command.ts';
+import { crc64 } from './crc64.ts';
 import {
   type MaintenanceMessage,
   OPERATION_FAILED,

@@ -21,22 +21,22 @@ const SOON = { timeoutMs: 10_000 };
 test('a unary call returns its response, or an error with code and message', async (context) => {
   const { channel } = await openLoopback(context, (server) =>
     server.add(tikvpb.TikvDefinition, {
-      rawGet: ({ key }) => {
+      kvGet: ({ key }) => {
         if (key.length === 0) throw new RpcError('invalid-argument', 'an empty key');
-        return kvrpcpb.RawGetResponse.create({ value: Buffer.concat([key, key]) });
+        return kvrpcpb.GetResponse.create({ value: Buffer.concat([key, key]) });
       },
-      rawPut: () => Promise.reject(new TypeError('a bug')),
+      kvCommit: () => Promise.reject(new TypeError('a bug')),
     }),
   );
   const client = channel.client(tikvpb.TikvDefinition);
-  const response = await client.rawGet(kvrpcpb.RawGetRequest.create({ key: Buffer.from('ab') }), SOON);
+  const response = await client.kvGet(kvrpcpb.GetRequest.create({ key: Buffer.from('ab') }), SOON);
   assert.equal(Buffer.from(response.value).toString(), 'abab');
-  await assert.rejects(client.rawGet(kvrpcpb.RawGetRequest.create(), SOON), {
+  await assert.rejects(client.kvGet(kvrpcpb.GetRequest.create(), SOON), {
     name: 'RpcError',
     code: 'invalid-argument',
     message: 'an empty key',
   });
-  await assert.rejects(client.rawPut(kvrpcpb.RawPutRequest.create(), SOON), { code: 'internal' });
+  await assert.rejects(client.kvCommit(kvrpcpb.CommitRequest.create(), SOON), { code: 'internal' });
 });
 
 test('a stream that the server ends with an error reports its code and message', async (context) => {
@@ -74,21 +74,18 @@ test('a slow reader gets the messages that arrived before the end of the stream'
 test('a 40 MiB message is delivered as a request and as a response', async (context) => {
   const { channel } = await openLoopback(context, (server) =>
     server.add(tikvpb.TikvDefinition, {
-      rawGet: ({ key }) => kvrpcpb.RawGetResponse.create({ value: key }),
+      kvGet: ({ key }) => kvrpcpb.GetResponse.create({ value: key }),
     }),
   );
   const key = Buffer.alloc(40 << 20, 7);
-  const { value } = await channel.client(tikvpb.TikvDefinition).rawGet(kvrpcpb.RawGetRequest.create({ key }), SOON);
+  const { value } = await channel.client(tikvpb.TikvDefinition).kvGet(kvrpcpb.GetRequest.create({ key }), SOON);
   assert.ok(key.equals(value));
 });
 
 test('calls to unregistered methods and services fail as unimplemented', async (context) => {
   const { channel } = await openLoopback(context, (server) => server.add(tikvpb.TikvDefinition, {}));
   const unimplemented = { code: 'unimplemented' };
-  await assert.rejects(
-    channel.client(tikvpb.TikvDefinition).rawGet(kvrpcpb.RawGetRequest.create(), SOON),
-    unimplemented,
-  );
+  await assert.rejects(channel.client(tikvpb.TikvDefinition).kvGet(kvrpcpb.GetRequest.create(), SOON), unimplemented);
   await assert.rejects(
     channel.client(pdpb.PDDefinition).getMembers(pdpb.GetMembersRequest.create(), SOON),
     unimplemented,
@@ -97,9 +94,9 @@ test('calls to unregistered methods and services fail as unimplemented', async (
 
 test('a call without an answer fails at its deadline', async (context) => {
   const { channel } = await openLoopback(context, (server) =>
-    server.add(tikvpb.TikvDefinition, { rawGet: () => new Promise(() => undefined) }),
+    server.add(tikvpb.TikvDefinition, { kvGet: () => new Promise(() => undefined) }),
   );
-  const call = channel.client(tikvpb.TikvDefinition).rawGet(kvrpcpb.RawGetRequest.create(), { timeoutMs: 50 });
+  const call = channel.client(tikvpb.TikvDefinition).kvGet(kvrpcpb.GetRequest.create(), { timeoutMs: 50 });
   await assert.rejects(call, { code: 'deadline-exceeded' });
 });
 

@@ -1,7 +1,9 @@
 /** A gRPC server on a loopback port and a channel to it. Both are closed when the test ends. */
+
 import type { TestContext } from 'node:test';
 import { realEnv, type Timers } from '../../../base/index.ts';
 import { GrpcChannel, GrpcServer, type RpcSecurity } from '../../../base/rpc/index.ts';
+import { TikvGrpcServer } from '../../tikv/imitation/grpc-server.ts';
 
 export interface LoopbackOptions {
   readonly serverSecurity?: RpcSecurity;
@@ -25,7 +27,10 @@ export async function openLoopback(
   options: LoopbackOptions = {},
 ): Promise<Loopback> {
   const directStreams = 'directStreams' in options ? options.directStreams : realEnv.timers;
-  const server = new GrpcServer({ security: options.serverSecurity, isTikvOnly: options.isTikvOnly, directStreams });
+  const server = new (options.isTikvOnly ? TikvGrpcServer : GrpcServer)({
+    security: options.serverSecurity,
+    directStreams,
+  });
   prepare(server);
   const { port } = await server.listen({ host: '127.0.0.1', port: 0 });
   const address = `${options.host ?? 'localhost'}:${port}`;

@@ -21,11 +21,11 @@ test('a request encodes to the bytes that its protobuf field numbers specify', (
 });
 
 test('a command has the same protobuf field number in the batch request and the batch response', () => {
-  const request = { requests: [{ cmd: { $case: 'rawPut' as const, value: kvrpcpb.RawPutRequest.create() } }] };
+  const request = { requests: [{ cmd: { $case: 'commit' as const, value: kvrpcpb.CommitRequest.create() } }] };
   const encoded = tikvpb.BatchCommandsRequest.encode(
     tikvpb.BatchCommandsRequest.create({ ...request, requestIds: [7n] }),
   );
-  assert.equal(hex(encoded.finish()), '0a027a00120107');
+  assert.equal(hex(encoded.finish()), '0a022200120107');
 });
 
 test('decoding skips an unknown field and keeps an unknown enum value', () => {

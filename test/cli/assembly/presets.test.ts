@@ -5,15 +5,6 @@ import { test } from 'node:test';
 import { describeProcess } from '../../../cli/assembly/presets.ts';
 import { configSchema } from '../../../cli/config.ts';
 
-test('the TiKV-only mode still applies, with a warning that it is deprecated', () => {
-  for (const command of ['pd', 'store'] as const) {
-    const { listeners, warnings } = describeProcess(command, configSchema.parse({ [command]: { 'tikv-only': 'on' } }));
-    assert.equal(listeners.rpc?.isTikvOnly, true);
-    assert.match(String(warnings), new RegExp(`^${command}.tikv-only is deprecated`));
-    assert.deepEqual(describeProcess(command, configSchema.parse({})).warnings, []);
-  }
-});
-
 test('only the first node of a cluster runs --init, and the others say so', () => {
   const nodeAt = (addr: string): ReturnType<typeof describeProcess> =>
     describeProcess('start', configSchema.parse({ server: { init: 'a.sql' }, node: { addr, join: 'a:1,b:1' } }));

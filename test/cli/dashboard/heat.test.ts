@@ -37,9 +37,7 @@ class Store {
     for (const key of read) this.history.traffic.noteRead(key, times);
     for (let time = 0; time < times; time++) this.history.traffic.noteWritten(committed(written).operations);
     const samplesOf = (keys: readonly Key[], isWrite: boolean) =>
-      keys
-        .filter(isSampled)
-        .map((key) => ({ key, first: key, last: key, isWrite, isRaw: false, fixedShare: 0, isOnePhase: false }));
+      keys.filter(isSampled).map((key) => ({ key, first: key, last: key, isWrite, fixedShare: 0, isOnePhase: false }));
     const [keysRead, keysWritten] = [read.length * times, written.length * times];
     const flow = { keysRead, keysWritten, bytesRead: 0, bytesWritten: 0, readRequests: 0, writeRequests: 0 };
     this.nowMs += ROUND_MS;

@@ -20,7 +20,7 @@ const root = join(import.meta.dirname, '..', '..', '..', '..');
 const RULES = join(root, 'docs', 'deploy', 'alerts.yml');
 const RULE_TESTS = join(root, 'test', 'ecosystem', 'alerts', 'rules.test.yml');
 const FIRING_TIMEOUT_MS = 90_000;
-const PARTS = ['--pd', '3', '--store', '3', '--sql', '1', '--binlog', '1'];
+const PARTS = ['--pd', '3', '--store', '3', '--gateways', '1', '--binlog', '1'];
 
 /** Every rule has a case in which it fires. */
 async function rulesFire(): Promise<void> {

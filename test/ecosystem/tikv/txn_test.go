@@ -331,3 +331,17 @@ func TestTxnOfADeadClient(t *testing.T) {
 		equal(t, scan(t, client, "dead/"), []string{"dead/a=" + want, "dead/b=" + want})
 	}
 }
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func equal(t *testing.T, got, want any) {
+	t.Helper()
+	if fmt.Sprint(got) != fmt.Sprint(want) {
+		t.Fatalf("got %v, want %v", got, want)
+	}
+}

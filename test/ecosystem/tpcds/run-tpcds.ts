@@ -33,7 +33,7 @@ async function check(workload: Workload, scale: number, directory: string): Prom
   await run('with a small quota', { memoryMb: Math.ceil(megabytes / 10) });
   await run('on two threads', { threads: 2 });
 
-  const counts = ['--pd', '1', '--store', '1', '--sql', '1', '--binlog', '0', '--columnar', '2'];
+  const counts = ['--pd', '1', '--store', '1', '--gateways', '1', '--binlog', '0', '--columnar', '2'];
   const playground = await PlaygroundProcess.start(['--data-dir', join(directory, 'cluster'), ...counts]);
   try {
     const { host, port } = playground.part('sql-1');

@@ -81,7 +81,7 @@ async function startAgain(playground: PlaygroundProcess): Promise<ChildProcess> 
 
 export async function compareSeveralNodes(): Promise<{ readonly answers: number; readonly failed: number }> {
   const directory = await mkdtemp(join(tmpdir(), 'shoal-tpch-'));
-  const counts = ['--pd', '1', '--store', '1', '--sql', '1', '--binlog', '0', '--columnar', '2'];
+  const counts = ['--pd', '1', '--store', '1', '--gateways', '1', '--binlog', '0', '--columnar', '2'];
   const playground = await PlaygroundProcess.start(['--data-dir', join(directory, 'cluster'), ...counts]);
   let again: ChildProcess | undefined;
   try {

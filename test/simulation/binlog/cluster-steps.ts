@@ -1,23 +1,19 @@
 /** The cluster clients' steps in addition to those of `tables.ts`. They cover every commit protocol. */
 
-import type { Random, TableId } from '../../../base/index.ts';
-import type { ClientSession, SqlLayer } from '../../../sql/index.ts';
-import type { ClusterStorage } from '../../../tikv-lite/index.ts';
-import { PATTERNS, writePipelined } from './pipelined-rows.ts';
+import type { Random } from '../../../base/index.ts';
+import type { ClientSession } from '../../../sql/index.ts';
 import { makeTables, query, refusable, step, TABLES } from './tables.ts';
 
-export const CLUSTER_TABLES = [...TABLES, 'large', 'piped'] as const;
+export const CLUSTER_TABLES = [...TABLES, 'large'] as const;
 
 /** Coverage marks that runs should reach. */
-export const STEP_MARKS = ['large transaction', 'optimistic transaction', 'pipelined transaction'] as const;
+export const STEP_MARKS = ['large transaction', 'optimistic transaction'] as const;
 
 /** More keys than async commit takes. */
 const LARGE_ROWS = 270;
 
 export interface StepContext {
   readonly session: ClientSession;
-  readonly sql: SqlLayer;
-  readonly storage: ClusterStorage;
   readonly random: Random;
   readonly done: (mark: (typeof STEP_MARKS)[number]) => void;
 }
@@ -25,14 +21,11 @@ export interface StepContext {
 export async function makeClusterTables(session: ClientSession): Promise<void> {
   await makeTables(session);
   await query(session, 'CREATE TABLE IF NOT EXISTS large (id INT PRIMARY KEY, n INT, s VARCHAR(300))');
-  await query(session, 'CREATE TABLE IF NOT EXISTS piped (id INT PRIMARY KEY, n INT, s VARCHAR(300))');
-  for (let id = 0; id < PATTERNS; id++)
-    await query(session, `REPLACE INTO piped (id, n, s) VALUES (${id}, ${id}, 'pattern')`);
 }
 
 /** May throw errors caused by faults, possibly leaving a transaction open. */
 export async function clusterStep(context: StepContext, number: number): Promise<void> {
-  const { session, sql, storage, random, done } = context;
+  const { session, random, done } = context;
   const dice = random.below(40);
   const n = random.below(1000);
   if (dice === 0) {
@@ -45,15 +38,5 @@ export async function clusterStep(context: StepContext, number: number): Promise
     for (const table of TABLES) await refusable(session, `UPDATE ${table} SET n = ${n} WHERE id = ${n % 40}`);
     await query(session, 'COMMIT');
     done('optimistic transaction');
-  } else if (dice < 6) {
-    const table = sql.catalog.snapshot().databases.get('d')?.tables.get('piped');
-    if (table === undefined) return;
-    await writePipelined(storage, random, table.id as TableId);
-    done('pipelined transaction');
-  } else if (dice < 7) {
-    await query(
-      session,
-      `UPDATE piped SET n = n + 1 WHERE id BETWEEN ${PATTERNS + (n % 20)} AND ${PATTERNS + (n % 40)}`,
-    );
   } else await step(session, random, number);
 }

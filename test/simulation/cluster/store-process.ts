@@ -33,6 +33,7 @@ import type { DeadlockClient } from '../../../tikv-lite/txn/deadlock-service.ts'
 import type { KvService, OwnStore } from '../../../tikv-lite/txn/kv-service.ts';
 import type { LeaderCheckClient } from '../../../tikv-lite/txn/leader-check.ts';
 import { LockTable } from '../../../tikv-lite/txn/lock-table.ts';
+import { TIKV_ADAPTER } from '../../tikv/imitation/adapter.ts';
 import { CrashableEngine } from '../../tikv-lite/kv/crashable-engine.ts';
 import { FaultEngine } from '../../tikv-lite/kv/fault-engine.ts';
 import type { Fabric } from './fabric.ts';
@@ -160,7 +161,7 @@ export class StoreProcess {
         deadlocks,
         leaderChecks,
         address,
-        isTikvOnly: this.#options.isTikvOnly,
+        adapter: this.#options.isTikvOnly ? TIKV_ADAPTER : undefined,
         segmentBytes: SEGMENT_BYTES,
         cacheBytes,
         splitLimits,

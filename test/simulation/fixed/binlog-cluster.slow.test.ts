@@ -9,7 +9,7 @@ test('replaying the binlog reproduces the rows of a cluster, and two nodes write
     assert.equal(failure, undefined, `seed ${seed}\n${tail.join('\n')}`);
     for (const mark of reached.keys()) marks.add(mark);
   }
-  for (const mark of ['split', 'merge', 'one phase', 'async commit', 'pipelined transaction'])
+  for (const mark of ['split', 'merge', 'one phase', 'async commit'])
     assert.ok(marks.has(mark), `there was no ${mark}`);
 });
 

@@ -6,7 +6,7 @@ import { MAX_TS, MIN_KEY } from '../../../base/index.ts';
 import type { ClientSession } from '../../../sql/index.ts';
 import type { PrewriteRequest } from '../../../tikv-lite/mvcc/commands/prewrite.ts';
 import { isIndexKey } from '../../../tikv-lite/mvcc/index-keys.ts';
-import { RESERVED_DISK_BYTES } from '../../../tikv-lite/txn/tikv-only-service.ts';
+import { RESERVED_DISK_BYTES } from '../../tikv/imitation/service.ts';
 import { Stores } from '../../tikv-lite/client/stores.ts';
 import { openGateway, run } from './gateway-over-stores.ts';
 

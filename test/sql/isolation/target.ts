@@ -132,7 +132,7 @@ export class Target {
       return Target.at([`mysql://root@127.0.0.1:${server.port}`], { stop: server.close });
     }
     const directory = await mkdtemp(join(tmpdir(), 'shoal-isolation-'));
-    const playground = await PlaygroundProcess.start(['--data-dir', directory, '--sql', '2']);
+    const playground = await PlaygroundProcess.start(['--data-dir', directory, '--gateways', '2']);
     const gateways = playground.parts.filter(({ role }) => role === 'sql');
     const urls = gateways.map(({ host, port }) => `mysql://root@${host}:${port}`);
     const stop = async (): Promise<void> => {

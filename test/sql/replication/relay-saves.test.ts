@@ -10,7 +10,7 @@ import { changeKeys } from '../../../sql/metadata/metadata-transaction.ts';
 import { scanLatest } from '../../../sql/metadata/range-scans.ts';
 import { editChannel, withNewFencingEpoch } from '../../../sql/session/replication/channels/channel-records.ts';
 import { relayRange } from '../../../sql/session/replication/channels/relay-records.ts';
-import { RESERVED_DISK_BYTES } from '../../../tikv-lite/txn/tikv-only-service.ts';
+import { RESERVED_DISK_BYTES } from '../../tikv/imitation/service.ts';
 import { Stores } from '../../tikv-lite/client/stores.ts';
 import { openGateway } from '../gateways/gateway-over-stores.ts';
 import { type Gateway, openTwoGateways } from '../gateways/two-gateways.ts';

@@ -14,6 +14,7 @@ import {
 } from '../../../tikv-lite/index.ts';
 import { DATA_FAMILY, familyRange, plainUserKey } from '../../../tikv-lite/mvcc/keys.ts';
 import { isPut, isVersion, startTsOf, statementOrderOf, valueBytesOf } from '../../../tikv-lite/mvcc/version.ts';
+import { TIKV_ADAPTER } from '../../tikv/imitation/adapter.ts';
 
 /** The newest version of a key. */
 export interface CommittedVersion {
@@ -42,7 +43,7 @@ export async function openMemoryStore({ recordsOrder = false, isTikvOnly = false
     labels: [{ key: 'zone', value: 'z1' }],
     openEngine: async () => engine,
     segmentBytes: 1 << 20,
-    isTikvOnly,
+    adapter: isTikvOnly ? TIKV_ADAPTER : undefined,
   });
   const storage = await openStorage({ host: lone.node.host, oracle: lone.pd, clock, timers, recordsOrder });
   return {

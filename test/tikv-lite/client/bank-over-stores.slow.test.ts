@@ -2,14 +2,12 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SeededRandom } from '../../../base/index.ts';
 import { Bank } from './bank.ts';
-import { PipelinedTransfers } from './pipelined-transfers.ts';
 import { Stores } from './stores.ts';
 import { vandal } from './vandal.ts';
 
 const WORKERS = 6;
 const TRANSFERS = 150;
-/** Returns the number of values that the pipelined transfers read back. */
-async function underChaos(seed: number, isPipelined: (worker: number) => boolean): Promise<number> {
+async function underChaos(seed: number): Promise<void> {
   const stores = await Stores.open({ seed, stores: 3 });
   const { world } = stores;
   const random = new SeededRandom(seed);
@@ -18,14 +16,12 @@ async function underChaos(seed: number, isPipelined: (worker: number) => boolean
   await world.settle(bank.open(clients[0]!.storage));
   for (const { wire } of clients)
     Object.assign(wire.trouble, { requestLoss: 0.01, replyLoss: 0.01, duplication: 0.05 });
-  const pipelined = clients.map((client) => new PipelinedTransfers(stores, client, bank, random));
   let left = TRANSFERS;
   let running = 0;
   const worker = async (i: number): Promise<void> => {
     running++;
     while (left-- > 0) {
-      if (isPipelined(i)) await pipelined[i % clients.length]!.transfer();
-      else await bank.transfer(clients[i % clients.length]!.storage);
+      await bank.transfer(clients[i % clients.length]!.storage);
     }
     running--;
   };
@@ -42,14 +38,8 @@ async function underChaos(seed: number, isPipelined: (worker: number) => boolean
   assert.deepEqual(await world.settle(bank.missing(clients[1]!.storage)), [], `seed ${seed}`);
   assert.ok(bank.acknowledged.length > 30, `${bank.acknowledged.length} transfers, ${[...bank.failures]}`);
   for (const { storage } of clients) await world.settle(storage.close());
-  return pipelined[0]!.readBack + pipelined[1]!.readBack;
 }
 
 test('bank transfers keep the total despite region changes, crashes, and lost or duplicated messages', async () => {
-  for (const seed of [1, 2]) await underChaos(seed, () => false);
-});
-
-test('bank transfers keep the total under random faults when half of the clients use pipelined transactions', async () => {
-  const readBack = await underChaos(3, (worker) => worker % 2 === 0);
-  assert.ok(readBack > 30, `${readBack} values were read back`);
+  for (const seed of [1, 2, 3]) await underChaos(seed);
 });

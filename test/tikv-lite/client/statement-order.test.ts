@@ -22,7 +22,7 @@ test('the 48-bit sequence number of a write is preserved in the write buffer, RP
   const sent = kvrpcpb.Mutation.encode(kvrpcpb.Mutation.fromPartial({ statementOrder: BigInt(order) })).finish();
   assert.equal(Number(kvrpcpb.Mutation.decode(sent).statementOrder), order);
   const lock = { primary: keyOf('a'), startTs, ttlMs: 1, forUpdateTs: NO_TS, minCommitTs: NO_TS, txnSize: 1 };
-  assert.equal(decodeLock(encodeLock({ ...lock, kind: 'put', value, generation: 0, order })).order, order);
+  assert.equal(decodeLock(encodeLock({ ...lock, kind: 'put', value, order })).order, order);
   assert.equal(statementOrderOf(encodeVersion({ kind: 'put', startTs, commitTs: startTs, value, order })), order);
 });
 

@@ -39,9 +39,9 @@ import { RegionHost } from '../../../tikv-lite/txn/region-host.ts';
 import { type ResolvedTsOptions, ResolvedTsWorker } from '../../../tikv-lite/txn/resolved-ts-worker.ts';
 import { SafeTimestamps } from '../../../tikv-lite/txn/safe-timestamps.ts';
 import { StoreKvService } from '../../../tikv-lite/txn/store-kv-service.ts';
-import { TikvOnlyService } from '../../../tikv-lite/txn/tikv-only-service.ts';
 import { aStore } from '../../pd/support/fixtures.ts';
 import type { SimulatedMachine } from '../../simulation/env/index.ts';
+import { TikvOnlyService } from '../../tikv/imitation/service.ts';
 import { Cluster, type ClusterOptions, FIRST_REGION } from '../raftstore/cluster.ts';
 import { bytes, text } from './cluster.ts';
 

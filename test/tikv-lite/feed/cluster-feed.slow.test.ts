@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { pause, SeededRandom, type StoreId, TemporaryFiles } from '../../../base/index.ts';
 import { ACCOUNTS, Bank } from '../client/bank.ts';
-import { PipelinedTransfers } from '../client/pipelined-transfers.ts';
 import { Stores } from '../client/stores.ts';
 import { vandal } from '../client/vandal.ts';
 import { BulkWrites, checkBulk } from './bulk-writes.ts';
@@ -35,7 +34,6 @@ for (const [seed, isTight, transfers] of [
     assert.equal(sum, 800);
     Object.assign(client.wire.trouble, { requestLoss: 0.01, replyLoss: 0.01, duplication: 0.05 });
 
-    const pipelined = new PipelinedTransfers(stores, client, bank, random);
     if (isTight) folding.answer = () => pause(world.machine('listener').timers, random.below(300));
     let left: number = transfers;
     let audits = 0;
@@ -44,8 +42,8 @@ for (const [seed, isTight, transfers] of [
       for (; left > 0; await pause(world.machine('listener').timers, random.below(2000)))
         await bulk.write(client.storage);
     };
-    const worker = async (i: number): Promise<void> => {
-      while (left-- > 0) await (i === 0 && seed % 2 === 0 ? pipelined.transfer() : bank.transfer(client.storage));
+    const worker = async (): Promise<void> => {
+      while (left-- > 0) await bank.transfer(client.storage);
     };
     const cutter = async (): Promise<void> => {
       for (let resolvedTs = folding.resolvedTs; left > 0;) {

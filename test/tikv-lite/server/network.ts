@@ -17,6 +17,8 @@ import {
   GrpcStoreTransport,
 } from '../../../tikv-lite/server/index.ts';
 import { freePorts } from '../../support/free-ports.ts';
+import { TIKV_ADAPTER } from '../../tikv/imitation/adapter.ts';
+import { TikvGrpcServer } from '../../tikv/imitation/grpc-server.ts';
 
 export interface NetworkedNode {
   readonly node: StoreNode;
@@ -68,11 +70,13 @@ async function openNode(driver: PlacementDriver, directory: string, isTikvOnly: 
   const leaderChecks = new GrpcLeaderCheckClient({ pd, clock, timers });
   const cacheBytes = 1 << 20;
   const options = { directory, pd, transport, deadlocks, leaderChecks, address, cacheBytes, resolvedTsIntervalMs: 10 };
-  const node = await openStoreNode(realEnv, { ...options, isTikvOnly });
+  const adapter = isTikvOnly ? TIKV_ADAPTER : undefined;
+  const node = await openStoreNode(realEnv, { ...options, adapter });
   const guard = new IdentityGuard({ own: () => ({ clusterId: pd.clusterId, storeId: node.storeId }), clock });
-  const server = new GrpcServer({ directStreams: realEnv.timers, guard, isTikvOnly });
+  const server = new (isTikvOnly ? TikvGrpcServer : GrpcServer)({ directStreams: realEnv.timers, guard });
   addTikvService(server, {
     store: node.store,
+    adapter,
     kv: node.kv,
     safe: node.safe,
     pd,

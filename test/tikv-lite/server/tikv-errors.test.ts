@@ -8,7 +8,7 @@ import { readTsOf } from '../../../tikv-lite/mvcc/read.ts';
 import { fromWireResponse, toWireRequest } from '../../../tikv-lite/server/convert/calls.ts';
 import { keyErrorFromProto } from '../../../tikv-lite/server/convert/key-error.ts';
 import { regionErrorFromProto } from '../../../tikv-lite/server/convert/region-error.ts';
-import { abortToText } from '../../../tikv-lite/server/convert/tikv-aborts.ts';
+import { abortToText } from '../../tikv/imitation/commands.ts';
 
 const REGION = 1 as RegionId;
 const KEY = keyOf('ab');

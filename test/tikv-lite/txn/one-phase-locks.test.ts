@@ -17,7 +17,6 @@ function guardOf(startTs: number, primary: Key): Lock {
     forUpdateTs: 0n as Ts,
     minCommitTs: BigInt(startTs + 1) as Ts,
     txnSize: 40,
-    generation: 0,
     secondaries: undefined,
     order: undefined,
     isGuard: true,

@@ -20,7 +20,6 @@ function lockOf(transaction: number): Lock {
     forUpdateTs: startTs,
     minCommitTs: startTs,
     txnSize: 0,
-    generation: 0,
     secondaries: undefined,
     order: undefined,
   };

@@ -20,7 +20,6 @@ test('a new leader yields to other tasks while it loads the locks of a large tra
     forUpdateTs: NO_TS,
     minCommitTs: NO_TS,
     txnSize: keys.length,
-    generation: 0,
   });
   await kv.propose(keys.map((key) => ({ kind: 'put', key: lockKey(key), value })));
 

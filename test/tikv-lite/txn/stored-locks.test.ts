@@ -15,7 +15,6 @@ const lock: Lock = {
   forUpdateTs: 0n as Ts,
   minCommitTs: 0n as Ts,
   txnSize: 100,
-  generation: 0,
 };
 
 /** The region was split between the locks. The transaction finishes in the other regions without notifying this one. */

@@ -8,7 +8,7 @@
 import { type Key, maxOfTs, NO_TS, type Ts } from '../../../base/index.ts';
 import { Changes } from '../changes.ts';
 import { type KeyError, lostLock } from '../key-error.ts';
-import { type Lock, lockInfo, pessimisticLockOf, usesAsyncCommit } from '../lock.ts';
+import { type Lock, lockInfo, pessimisticLockOf } from '../lock.ts';
 import type { MaxTs } from '../max-ts.ts';
 import type { AttachedIntents } from '../range-lock.ts';
 import type { LockView, MvccReader } from '../reader.ts';
@@ -183,8 +183,6 @@ export interface TxnHeartBeatRequest {
   readonly primary: Key;
   readonly startTs: Ts;
   readonly adviseTtlMs: number;
-  /** Pipelined transactions raise the min_commit_ts of their primary as they run. */
-  readonly minCommitTs?: Ts;
 }
 
 export type TxnHeartBeatResult =
@@ -197,9 +195,6 @@ export function txnHeartBeat(reader: MvccReader, request: TxnHeartBeatRequest): 
   if (lock?.startTs !== startTs) return { kind: 'failed', error: { kind: 'txn-not-found', primary, startTs } };
   const changes = new Changes();
   const ttlMs = Math.max(lock.ttlMs, request.adviseTtlMs);
-  const mayRaise = lock.generation > 0 && !usesAsyncCommit(lock);
-  const minCommitTs = mayRaise ? maxOfTs(lock.minCommitTs, request.minCommitTs ?? NO_TS) : lock.minCommitTs;
-  if (ttlMs !== lock.ttlMs || minCommitTs !== lock.minCommitTs)
-    changes.putLock(primary, reader.lockWithValue(primary, { ...lock, ttlMs, minCommitTs }));
+  if (ttlMs !== lock.ttlMs) changes.putLock(primary, reader.lockWithValue(primary, { ...lock, ttlMs }));
   return { kind: 'ok', ttlMs, changes };
 }

@@ -57,8 +57,6 @@ export interface PrewriteRequest {
   /** Turns off the range probe that proves many keys absent with one read. The store sets it; it is not sent. */
   readonly readsEveryKey?: boolean;
   readonly assertionLevel?: 'off' | 'fast' | 'strict';
-  /** Above 0: the number of the flush of a pipelined transaction (`flush.ts`). */
-  readonly generation?: number;
   /** All ranges that the transaction relies on. The store chooses a commit_ts only if it finds them unchanged. */
   readonly reads?: readonly RangeRead[] | undefined;
   /** A lost pessimistic lock fails the prewrite. An unchanged key proves nothing, because a shared lock leaves no record. */
@@ -188,10 +186,11 @@ class Prewrite {
         return failedCheck({ kind: 'pessimistic-lock-not-found', key, reason: 'for-update-ts-changed' });
       return this.#checkAssertion(mutation, lock, 'unread');
     }
-    if (lock !== undefined) return this.#onOwnPrewrite(mutation, lock);
+    // A repeated request changes nothing.
+    if (lock !== undefined) return { kind: 'done', minCommitTs: usesAsyncCommit(lock) ? lock.minCommitTs : NO_TS };
     if (action === 'pessimistic-check')
       return request.requiresLocks === true ? failedCheck(lostLock(key)) : this.#amendPessimisticLock(mutation);
-    return this.#checkConstraints(mutation, action, undefined, isNew);
+    return this.#checkConstraints(mutation, action, isNew);
   }
 
   /**
@@ -202,20 +201,6 @@ class Prewrite {
     if (action === 'pessimistic-check') return failedCheck(lostLock(key));
     const info = lockInfo(key, lock);
     return failedCheck({ kind: 'key-is-locked', lock: this.#isPessimistic ? { ...info, ttlMs: 0 } : info });
-  }
-
-  /**
-   * Handles a prewrite lock of this transaction. A repeated request, or a flush whose generation is not newer, changes nothing.
-   * A pipelined transaction flushes a key as often as it changes it. The constraints hold each time; an
-   * assertion is about what was there before the transaction, so only the first one counts.
-   */
-  #onOwnPrewrite(mutation: Mutation, lock: Lock): MutationCheckResult {
-    const generation = this.#request.generation ?? 0;
-    if (generation > 0 && lock.generation >= generation) return { kind: 'done', minCommitTs: NO_TS };
-    if (lock.generation > 0 && lock.kind === 'put' && mustNotExist(mutation))
-      return failedCheck({ kind: 'already-exist', key: mutation.key });
-    if (generation > 0) return this.#checkConstraints({ ...mutation, assertion: undefined }, 'skip-check', lock);
-    return { kind: 'done', minCommitTs: usesAsyncCommit(lock) ? lock.minCommitTs : NO_TS };
   }
 
   /**
@@ -235,12 +220,7 @@ class Prewrite {
    * Checks a key without a lock for conflicts and duplicates, then checks its assertion. A pessimistic transaction skips the conflict
    * check, unless the mutation asks for it or the request is a retry; it still fails on a rollback record on its primary.
    */
-  #checkConstraints(
-    mutation: Mutation,
-    action: PessimisticAction,
-    own: Lock | undefined,
-    isNew = false,
-  ): MutationCheckResult {
+  #checkConstraints(mutation: Mutation, action: PessimisticAction, isNew: boolean): MutationCheckResult {
     const request = this.#request;
     const needed = this.#isPessimistic
       ? action === 'constraint-check' || request.isRetryRequest === true
@@ -258,7 +238,7 @@ class Prewrite {
           this.#writeConflictError(mutation.key, request.startTs, request.startTs, 'self-rolled-back'),
         );
     }
-    const checked = this.#checkAssertion(mutation, own, newest, !needed);
+    const checked = this.#checkAssertion(mutation, undefined, newest, !needed);
     if (mutation.op !== 'check-not-exists' || checked.kind === 'failed') return checked;
     return { kind: 'nothing' };
   }
@@ -356,8 +336,8 @@ class Prewrite {
    * do not qualify.
    */
   #writeLockBatch(checked: readonly MutationCheckResult[]): PrewriteResult | undefined {
-    const { mutations, txnSize, generation = 0 } = this.#request;
-    if (txnSize <= LARGE_TRANSACTION_LOCKS || generation > 0 || this.#calculatesMinCommitTs) return undefined;
+    const { mutations, txnSize } = this.#request;
+    if (txnSize <= LARGE_TRANSACTION_LOCKS || this.#calculatesMinCommitTs) return undefined;
     if (mutations.length < MIN_SORTED_MUTATIONS || !areAscendingWrites(mutations, checked)) return undefined;
     const groups: LockGroup[] = [];
     for (let from = 0, end = 0; from < mutations.length; from = end) {
@@ -423,7 +403,6 @@ class Prewrite {
         own?.minCommitTs ?? this.#minCommitTsAboveNewest(outcome),
       ),
       txnSize: request.txnSize,
-      generation: request.generation ?? 0,
       secondaries: request.secondaries === undefined ? undefined : isPrimary ? request.secondaries : [],
       order: mutation.order,
     };
@@ -479,7 +458,6 @@ class Prewrite {
       forUpdateTs,
       minCommitTs: commitTs,
       txnSize: mutations.length,
-      generation: 0,
       secondaries: undefined,
       order: undefined,
       isGuard: true,

@@ -87,5 +87,5 @@ export function resolveLockPage(
  * transaction does without it: a late lock is resolved through the primary.
  */
 function needsNoRollbackRecord(key: Key, lock: Lock): boolean {
-  return isOfLargeTransaction(lock) && lock.generation === 0 && key !== lock.primary;
+  return isOfLargeTransaction(lock) && key !== lock.primary;
 }

@@ -68,7 +68,7 @@ export function rollbackLock(
   const record = reader.transactionRecord(key, lock.startTs);
   assert(record.kind !== 'committed', 'a locked key is not committed by the holder of the lock');
   if (record.kind === 'none') {
-    const isProtected = key === lock.primary || lock.generation > 0;
+    const isProtected = key === lock.primary;
     changes.putRollback(key, reader.newest(key), lock.startTs, { isProtected, collapse: options.collapse });
   }
   changes.removeLock(key, lock);

@@ -28,15 +28,15 @@ export class PeerStatistics {
     this.#log = log;
   }
 
-  noteRead(from: Key, keys: number, bytes: number, isRaw: boolean): void {
+  noteRead(from: Key, keys: number, bytes: number): void {
     this.flow.noteRead(keys, bytes);
-    this.#load.noteRead(from, keys, bytes, isRaw);
-    if (!isRaw) this.#host.traffic?.noteRead(from, keys);
+    this.#load.noteRead(from, keys, bytes);
+    this.#host.traffic?.noteRead(from, keys);
   }
 
   noteLock(from: Key, keys: number): void {
     this.flow.noteRead(keys, 0);
-    this.#load.noteRead(from, keys, 0, false);
+    this.#load.noteRead(from, keys, 0);
   }
 
   /** Records an applied write. Only a leader samples and counts its keys. */

@@ -203,8 +203,8 @@ export class Peer implements RegionAdmin, PeerView {
     return this.leadership.renewLease();
   }
 
-  noteRead(from: Key, keys: number, bytes: number, isRaw = false): void {
-    this.statistics.noteRead(from, keys, bytes, isRaw);
+  noteRead(from: Key, keys: number, bytes: number): void {
+    this.statistics.noteRead(from, keys, bytes);
   }
 
   noteLock(from: Key, keys: number): void {

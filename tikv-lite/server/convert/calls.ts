@@ -38,7 +38,7 @@ import {
 } from './basics.ts';
 import { ingestToProto } from './ingest.ts';
 import { keyErrorFromProto, lockInfoFromProto } from './key-error.ts';
-import { flushToProto, prewriteToProto } from './prewrite.ts';
+import { prewriteToProto } from './prewrite.ts';
 import {
   attachedIntentsToProto,
   checkRangesToProto,
@@ -146,24 +146,10 @@ const WIRE_CALLS: { readonly [M in RegionMethod]: WireCall<M> } = {
     return { kind: 'prewritten', minCommitTs: minCommitTs as Ts };
   }),
 
-  flush: defineWireCall('flush', flushToProto, ({ errors }) =>
-    errors.length > 0 ? { kind: 'failed', errors: errors.map(keyErrorFromProto) } : { kind: 'ok' },
-  ),
-
   ingest: defineWireCall('ingest', ingestToProto, ({ error, rejected }, _args, regionId) => {
     if (error !== '') throw new RegionError('invalid-change', regionId, error);
     return rejected.map((key) => keyFromBytes(key));
   }),
-
-  bufferBatchGet: defineWireCall(
-    'bufferBatchGet',
-    (keys, startTs) => ({ keys: keys.map(keyToBytes), version: startTs }),
-    ({ pairs, error }, _args, regionId) => {
-      const wrong = error ?? pairs.find((pair) => pair.error !== undefined)?.error;
-      if (wrong !== undefined) throw keyErrorToException(wrong, regionId);
-      return pairs.map(pairFromProto);
-    },
-  ),
 
   commit: defineWireCall(
     'commit',
@@ -257,11 +243,11 @@ const WIRE_CALLS: { readonly [M in RegionMethod]: WireCall<M> } = {
   releaseRanges: defineWireCall('releaseRanges', releaseRangesToProto, () => undefined),
   txnHeartBeat: defineWireCall(
     'txnHeartBeat',
-    ({ primary, startTs, adviseTtlMs, minCommitTs }) => ({
+    ({ primary, startTs, adviseTtlMs }) => ({
       primaryLock: keyToBytes(primary),
       startVersion: startTs,
       adviseLockTtl: ttlToProto(adviseTtlMs),
-      minCommitTs: minCommitTs ?? NO_TS,
+      minCommitTs: NO_TS,
       isTxnFile: false,
     }),
     ({ error, lockTtl }) =>

@@ -8,7 +8,7 @@ import { type deadlock, kvrpcpb } from '../../../base/rpc/index.ts';
 import type { KeyError, WriteConflictReason } from '../../mvcc/key-error.ts';
 import type { LockInfo, LockKind } from '../../mvcc/lock.ts';
 import { clampToUint32, keysFromBytes, NO_BYTES, ttlFromProto } from './basics.ts';
-import { abortFromText, abortToText } from './tikv-aborts.ts';
+import { abortFromText, keyTooLargeText } from './tikv-aborts.ts';
 
 const LOCK_OPS: Readonly<Record<LockKind, kvrpcpb.Op>> = {
   put: kvrpcpb.Op.Put,
@@ -144,7 +144,7 @@ function abortText(error: KeyError): string {
   if (error.kind === 'invalid-request') return error.message;
   if (error.kind === 'invalid-txn-tso')
     return `commit timestamp ${error.commitTs} is not above start timestamp ${error.startTs}`;
-  if (error.kind === 'key-too-large') return abortToText(error) ?? '';
+  if (error.kind === 'key-too-large') return keyTooLargeText(error);
   if (error.kind === 'committed') return `the transaction is committed at ${error.commitTs}`;
   return error.kind.replaceAll('-', ' ');
 }

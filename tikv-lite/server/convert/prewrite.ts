@@ -3,7 +3,6 @@
 import { keyFromBytes, keyToBytes, type Ts } from '../../../base/index.ts';
 import { kvrpcpb } from '../../../base/rpc/index.ts';
 import { copyOutOfFrame } from '../../../pd/rpc/index.ts';
-import type { FlushRequest } from '../../mvcc/commands/flush.ts';
 import type { Mutation, PessimisticAction, PrewriteRequest } from '../../mvcc/commands/prewrite.ts';
 import type { MutationOp } from '../../mvcc/lock.ts';
 import { clampToUint32, keysFromBytes, NO_BYTES, ttlFromProto, ttlToProto } from './basics.ts';
@@ -60,41 +59,6 @@ export function prewriteFromProto(request: kvrpcpb.PrewriteRequest): PrewriteReq
     reads: request.reads.length === 0 ? undefined : request.reads.map(rangeReadFromProto),
     requiresLocks: request.requiresLocks,
     heldIntents: request.heldIntents.length === 0 ? undefined : request.heldIntents,
-  };
-}
-
-/** Generations take four bytes in a lock. */
-const MAX_FLUSH_GENERATION = 0xffff_ffffn;
-
-/** Returns an error message if the request is invalid. */
-export function flushFromProto(request: kvrpcpb.FlushRequest): FlushRequest | string {
-  const { generation } = request;
-  if (generation === 0n || generation > MAX_FLUSH_GENERATION) return `invalid generation ${generation} in a flush`;
-  const mutations: Mutation[] = [];
-  for (const mutation of request.mutations) {
-    const op = MUTATION_OPS_FROM_PROTO.get(mutation.op);
-    if (op === undefined) return `unsupported operation ${mutation.op} in a flush`;
-    mutations.push(mutationFromProto(op, mutation));
-  }
-  return {
-    mutations,
-    primary: keyFromBytes(request.primaryKey),
-    startTs: request.startTs as Ts,
-    lockTtlMs: ttlFromProto(request.lockTtl),
-    generation: Number(generation),
-    assertionLevel: ASSERTION_LEVELS[request.assertionLevel] ?? 'off',
-  };
-}
-
-export function flushToProto(request: FlushRequest): kvrpcpb.FlushRequest {
-  return {
-    mutations: request.mutations.map(mutationToProto),
-    primaryKey: keyToBytes(request.primary),
-    startTs: request.startTs,
-    minCommitTs: request.startTs + 1n,
-    generation: BigInt(request.generation),
-    lockTtl: ttlToProto(request.lockTtlMs),
-    assertionLevel: ASSERTION_LEVELS.indexOf(request.assertionLevel) as kvrpcpb.AssertionLevel,
   };
 }
 

@@ -1,9 +1,8 @@
 /**
  * The key errors for which TiKV's protocol has no field. TiKV sends them as the `abort` text, in Rust's debug format.
- * The client parses that text, and the TiKV-only mode writes it.
  */
 
-import { type Key, keyFromBytes, keyToBytes, type Ts } from '../../../base/index.ts';
+import { type Key, keyFromBytes, type Ts } from '../../../base/index.ts';
 import type { KeyError } from '../../mvcc/key-error.ts';
 
 /** The text lists the bytes of keys as decimal numbers, so it can be very long. */
@@ -27,26 +26,6 @@ function keyIn(text: string): Key {
   return keyFromBytes(Uint8Array.from(numbers.match(/\d+/g) ?? [], Number));
 }
 
-/** Returns TiKV's text for an error, or undefined if `abortFromText` does not know the error. The start_ts is always 0. */
-export function abortToText(error: KeyError): string | undefined {
-  switch (error.kind) {
-    case 'key-too-large':
-      return `Error(KeyTooLarge { size: ${error.sizeBytes}, limit: ${error.maxBytes} })`;
-    case 'committed':
-      return formatMvccError('Committed', `commit_ts: TimeStamp(${error.commitTs}), ${formatKey(error.key)}`);
-    case 'pessimistic-lock-not-found':
-      return formatMvccError('PessimisticLockNotFound', `${formatKey(error.key)}, reason: LockMissingAmendFail`);
-    case 'pessimistic-lock-rolled-back':
-      return formatMvccError('PessimisticLockRolledBack', formatKey(error.key));
-    default:
-      return undefined;
-  }
-}
-
-function formatMvccError(name: string, fields: string): string {
-  return `Error(Txn(Error(Mvcc(Error(${name} { start_ts: TimeStamp(0), ${fields} })))))`;
-}
-
-function formatKey(key: Key): string {
-  return `key: [${keyToBytes(key).join(', ')}]`;
+export function keyTooLargeText({ sizeBytes, maxBytes }: Extract<KeyError, { kind: 'key-too-large' }>): string {
+  return `Error(KeyTooLarge { size: ${sizeBytes}, limit: ${maxBytes} })`;
 }

@@ -1,8 +1,8 @@
-//! Raw and transactional calls of TiKV's client in Rust; RAW_PD and TXN_PD tell where a placement driver listens.
+//! Transactional calls of TiKV's client in Rust; TXN_PD says where a placement driver listens.
 
 use std::collections::HashMap;
 use std::env;
-use tikv_client::{Error, Key, RawClient, Result, TransactionClient, TransactionOptions, Value};
+use tikv_client::{Error, Key, Result, TransactionClient, TransactionOptions, Value};
 
 const ACCOUNTS: u32 = 6;
 const OPENING: i64 = 100;
@@ -21,27 +21,6 @@ fn number(value: Option<Value>) -> i64 {
 
 fn text(n: i64) -> Vec<u8> {
     n.to_string().into_bytes()
-}
-
-#[tokio::test]
-async fn raw_keys() -> Result<()> {
-    let Some(pd) = endpoints("RAW_PD") else { return Ok(()) };
-    let client = RawClient::new(pd).await?;
-    let key = |i: u32| format!("rust/{i:03}").into_bytes();
-    client.batch_put((0..200).map(|i| (key(i), text(i as i64)))).await?;
-    assert_eq!(client.get(key(7)).await?, Some(text(7)));
-    assert_eq!(client.batch_get(vec![key(1), key(2), b"rust/none".to_vec()]).await?.len(), 2);
-    client.delete_range(key(10)..key(190)).await?;
-    assert_eq!(client.scan(key(0)..key(10), 10).await?.len(), 10);
-    assert_eq!(client.get(key(10)).await?, None);
-    assert_eq!(client.get(key(190)).await?, Some(text(190)));
-    let atomic = client.with_atomic_for_cas();
-    let counter = b"rust/counter".to_vec();
-    let (_, swapped) = atomic.compare_and_swap(counter.clone(), None, text(0)).await?;
-    assert!(swapped);
-    let (before, swapped) = atomic.compare_and_swap(counter.clone(), Some(text(1)), text(2)).await?;
-    assert_eq!((before, swapped), (Some(text(0)), false));
-    atomic.delete(counter).await
 }
 
 async fn transfer(client: &TransactionClient, options: TransactionOptions, name: &str, round: u32) -> Result<()> {

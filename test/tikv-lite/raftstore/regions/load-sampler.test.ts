@@ -27,15 +27,10 @@ function commit(sampler: LoadSampler, keys: readonly string[]): void {
 
 test('the sampled split keys divide the load evenly for any number of requests', () => {
   for (const count of [1000, 50_000]) {
-    const keys = keysAfter(count, (sampler, _, any) => sampler.noteRead(rowKey(any), 1, 100, false));
+    const keys = keysAfter(count, (sampler, _, any) => sampler.noteRead(rowKey(any), 1, 100));
     const median = keys[LOAD_SAMPLE_KEY_COUNT / 2] ?? '';
     assert.ok(median > regionKeyOf(rowKey(400)) && median < regionKeyOf(rowKey(600)), median);
   }
-});
-
-test('split keys sampled from raw KV reads are reported without key encoding', () => {
-  const keys = keysAfter(1000, (sampler, _, any) => sampler.noteRead(rowKey(any), 1, 100, true));
-  assert.match(keys[0] ?? '', /^row\d{6}$/);
 });
 
 test('both single-row writes and large batches yield split keys', () => {
@@ -46,7 +41,7 @@ test('both single-row writes and large batches yield split keys', () => {
 
 test('no split keys are reported for one hot key, increasing keys, or commits that would span the split', () => {
   assert.deepEqual(
-    keysAfter(1000, (sampler) => sampler.noteRead(rowKey(1), 1, 100, false)),
+    keysAfter(1000, (sampler) => sampler.noteRead(rowKey(1), 1, 100)),
     [],
   );
   assert.deepEqual(
@@ -88,7 +83,7 @@ test('the middle split key does not divide the rows of one leading key value', (
   const [sampler, random] = [new LoadSampler(), new SeededRandom(1)];
   const tenant = (n: number) => `${tablePrefix(1 as TableId)}_r${n}` as Key;
   for (let i = 0; i < 2000; i++)
-    sampler.noteRead((tenant(random.below(5)) + rowKey(random.below(1000))) as Key, 1, 100, false);
+    sampler.noteRead((tenant(random.below(5)) + rowKey(random.below(1000))) as Key, 1, 100);
   const samples = sampler.take();
   const keys = withAlignedMiddle(loadQuantileKeys(samples), samples);
   assert.ok([2, 3].map((n) => regionKeyOf(tenant(n))).includes(keys[LOAD_SAMPLE_KEY_COUNT / 2]!));

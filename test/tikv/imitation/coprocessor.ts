@@ -10,22 +10,22 @@
  * - An integer division by zero gives no warning.
  */
 
-import { ByteWriter, type Key, type KeyRange, type Logger, nextKey, prefixNextKey } from '../../base/index.ts';
-import { coprocessor, tipb } from '../../base/rpc/index.ts';
-import { type Datum, encodeKeyDatum, type FieldType } from '../../engine/index.ts';
-import { outputTypes } from '../coprocessor/compile-dag.ts';
-import { TIKV_BATCH_ROWS } from '../coprocessor/limits.ts';
-import type { CoprocessorReply, CoprocessorRequest } from '../coprocessor/request.ts';
-import { writeDatum } from '../coprocessor/wire/datum.ts';
-import { WireError } from '../coprocessor/wire/expression.ts';
-import { replyToProto, requestFromProto } from '../coprocessor/wire/messages.ts';
-import { LockedRead } from '../mvcc/read.ts';
-import type { KvService } from '../txn/kv-service.ts';
-import { commandWrapper } from './command-support.ts';
-import { bypassedLocksOf, contextFromProto } from './convert/basics.ts';
-import { lockInfoToProto } from './convert/key-error.ts';
-import { inShoalDialect } from './tikv-only-dag.ts';
-import type { TxnCommands } from './txn-commands.ts';
+import { ByteWriter, type Key, type KeyRange, type Logger, nextKey, prefixNextKey } from '../../../base/index.ts';
+import { coprocessor, tipb } from '../../../base/rpc/index.ts';
+import { type Datum, encodeKeyDatum, type FieldType } from '../../../engine/index.ts';
+import { outputTypes } from '../../../tikv-lite/coprocessor/compile-dag.ts';
+import { TIKV_BATCH_ROWS } from '../../../tikv-lite/coprocessor/limits.ts';
+import type { CoprocessorReply, CoprocessorRequest } from '../../../tikv-lite/coprocessor/request.ts';
+import { writeDatum } from '../../../tikv-lite/coprocessor/wire/datum.ts';
+import { WireError } from '../../../tikv-lite/coprocessor/wire/expression.ts';
+import { replyToProto, requestFromProto } from '../../../tikv-lite/coprocessor/wire/messages.ts';
+import { LockedRead } from '../../../tikv-lite/mvcc/read.ts';
+import { commandWrapper } from '../../../tikv-lite/server/command-support.ts';
+import { bypassedLocksOf, contextFromProto } from '../../../tikv-lite/server/convert/basics.ts';
+import { lockInfoToProto } from '../../../tikv-lite/server/convert/key-error.ts';
+import type { TxnCommands } from '../../../tikv-lite/server/txn-commands.ts';
+import type { KvService } from '../../../tikv-lite/txn/kv-service.ts';
+import { inShoalDialect } from './dag.ts';
 
 const FIRST_BATCH_ROWS = 32;
 const DIVISION_BY_ZERO = 1365;

@@ -10,12 +10,18 @@
  * - A busy store does not say how long to wait.
  */
 
-import { type Key, type KeyRange, MAX_TS, NO_TS, type Ts } from '../../base/index.ts';
-import type { KeyError } from '../mvcc/key-error.ts';
-import { regionKeyOf } from '../raftstore/region-keys.ts';
-import { RegionError, type RegionKv } from '../raftstore/region-kv.ts';
-import type { KvService, RegionArguments, RegionMethod, RegionReply, RequestContext } from './kv-service.ts';
-import type { Failed, OkOrFailed } from './region-service.ts';
+import { type Key, type KeyRange, MAX_TS, NO_TS, type Ts } from '../../../base/index.ts';
+import type { KeyError } from '../../../tikv-lite/mvcc/key-error.ts';
+import { regionKeyOf } from '../../../tikv-lite/raftstore/region-keys.ts';
+import { RegionError, type RegionKv } from '../../../tikv-lite/raftstore/region-kv.ts';
+import type {
+  KvService,
+  RegionArguments,
+  RegionMethod,
+  RegionReply,
+  RequestContext,
+} from '../../../tikv-lite/txn/kv-service.ts';
+import type { Failed, OkOrFailed } from '../../../tikv-lite/txn/region-service.ts';
 
 /** `storage.max-key-size`, which applies to the encoded key. */
 const MAX_KEY_BYTES = 8192;

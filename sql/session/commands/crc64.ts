@@ -1,4 +1,4 @@
-/** CRC-64/XZ (ECMA-182, reflected) for RawChecksum, computed in two 32-bit halves. */
+/** CRC-64/XZ (ECMA-182, reflected) for ADMIN CHECKSUM TABLE, computed in two 32-bit halves. */
 
 const POLY_HIGH = 0xc96c5795;
 const POLY_LOW = 0xd7870f42;

@@ -1,9 +1,11 @@
 /** Gives the responses of a store in the TiKV-only mode the form in which TiKV 8.5 reports key errors. */
 
-import type { kvrpcpb } from '../../base/rpc/index.ts';
-import { keyErrorFromProto } from './convert/key-error.ts';
-import { abortToText } from './convert/tikv-aborts.ts';
-import type { TxnCommands } from './txn-commands.ts';
+import { type Key, keyToBytes } from '../../../base/index.ts';
+import type { kvrpcpb } from '../../../base/rpc/index.ts';
+import type { KeyError } from '../../../tikv-lite/mvcc/key-error.ts';
+import { keyErrorFromProto } from '../../../tikv-lite/server/convert/key-error.ts';
+import { keyTooLargeText } from '../../../tikv-lite/server/convert/tikv-aborts.ts';
+import type { TxnCommands } from '../../../tikv-lite/server/txn-commands.ts';
 
 interface Response {
   error?: kvrpcpb.KeyError | string | undefined;
@@ -39,4 +41,28 @@ function inTikvForm(error: kvrpcpb.KeyError): kvrpcpb.KeyError {
   // The field for a missing lock came after TiKV 8.5.1, which sends only the `retryable` text.
   if (error.abort === '') return { ...error, txnLockNotFound: undefined };
   return { retryable: '', abort: abortToText(keyErrorFromProto(error)) ?? error.abort };
+}
+
+/** Returns TiKV's text for an error, or undefined if `abortFromText` does not know the error. The start_ts is always 0. */
+export function abortToText(error: KeyError): string | undefined {
+  switch (error.kind) {
+    case 'key-too-large':
+      return keyTooLargeText(error);
+    case 'committed':
+      return formatMvccError('Committed', `commit_ts: TimeStamp(${error.commitTs}), ${formatKey(error.key)}`);
+    case 'pessimistic-lock-not-found':
+      return formatMvccError('PessimisticLockNotFound', `${formatKey(error.key)}, reason: LockMissingAmendFail`);
+    case 'pessimistic-lock-rolled-back':
+      return formatMvccError('PessimisticLockRolledBack', formatKey(error.key));
+    default:
+      return undefined;
+  }
+}
+
+function formatMvccError(name: string, fields: string): string {
+  return `Error(Txn(Error(Mvcc(Error(${name} { start_ts: TimeStamp(0), ${fields} })))))`;
+}
+
+function formatKey(key: Key): string {
+  return `key: [${keyToBytes(key).join(', ')}]`;
 }

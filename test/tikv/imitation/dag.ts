@@ -8,13 +8,13 @@
  * - An index scan lists the columns of the handle after those of the index, even if it has them twice.
  */
 
-import { tipb } from '../../base/rpc/index.ts';
-import { type FieldType, fieldTypes, isStringOrBytes } from '../../engine/index.ts';
-import { functionOf } from '../coprocessor/signatures.ts';
-import { TIKV_SIGNATURES } from '../coprocessor/tikv/expression.ts';
-import { collationNamed } from '../coprocessor/tikv/types.ts';
-import { WireError } from '../coprocessor/wire/expression.ts';
-import { fieldTypeFromProto, fieldTypeToProto, typeCode } from '../coprocessor/wire/field-type.ts';
+import { tipb } from '../../../base/rpc/index.ts';
+import { type FieldType, fieldTypes, isStringOrBytes } from '../../../engine/index.ts';
+import { functionOf } from '../../../tikv-lite/coprocessor/signatures.ts';
+import { TIKV_SIGNATURES } from '../../../tikv-lite/coprocessor/tikv/expression.ts';
+import { collationNamed } from '../../../tikv-lite/coprocessor/tikv/types.ts';
+import { WireError } from '../../../tikv-lite/coprocessor/wire/expression.ts';
+import { fieldTypeFromProto, fieldTypeToProto, typeCode } from '../../../tikv-lite/coprocessor/wire/field-type.ts';
 
 const { ExprType } = tipb;
 const KNOWN_COLLATIONS: ReadonlySet<number> = new Set([

@@ -1,20 +1,20 @@
 /** Produces the rows that TiKV's change feed sends for an applied Raft entry and for an incremental scan. */
 
-import { type Key, type KeyRange, NO_TS, type Ts } from '../../base/index.ts';
-import { rangeAfterPage, rangeContains } from '../kv/key-tree.ts';
-import type { KvReader, WriteOperation } from '../kv/kv-engine.ts';
-import { toKeyOperations } from '../kv/sorted-batch.ts';
-import { familyRange, LOCK_FAMILY, plainUserKey } from '../mvcc/keys.ts';
-import { decodeLock, type Lock } from '../mvcc/lock.ts';
-import { readTsOf, readValue } from '../mvcc/read.ts';
-import type { CommittedChange } from './change-feed.ts';
-import { committedVersions } from './committed-versions.ts';
-import { SCAN_PAGE_SIZE } from './limits.ts';
-import type { FeedRow } from './region-feed.ts';
-import { versionsCommittedAfter } from './version-scan.ts';
+import { type Key, type KeyRange, NO_TS, type Ts } from '../../../base/index.ts';
+import type { CommittedChange } from '../../../tikv-lite/feed/change-feed.ts';
+import { committedVersions } from '../../../tikv-lite/feed/committed-versions.ts';
+import { SCAN_PAGE_SIZE } from '../../../tikv-lite/feed/limits.ts';
+import type { FeedRow } from '../../../tikv-lite/feed/region-feed.ts';
+import { versionsCommittedAfter } from '../../../tikv-lite/feed/version-scan.ts';
+import { rangeAfterPage, rangeContains } from '../../../tikv-lite/kv/key-tree.ts';
+import type { KvReader, WriteOperation } from '../../../tikv-lite/kv/kv-engine.ts';
+import { toKeyOperations } from '../../../tikv-lite/kv/sorted-batch.ts';
+import { familyRange, LOCK_FAMILY, plainUserKey } from '../../../tikv-lite/mvcc/keys.ts';
+import { decodeLock, type Lock } from '../../../tikv-lite/mvcc/lock.ts';
+import { readTsOf, readValue } from '../../../tikv-lite/mvcc/read.ts';
 
-/** The locks that put or delete a value. TiKV's feed ignores all others. */
-export type LockedKeys = Map<Key, Pick<Lock, 'startTs' | 'generation'>>;
+/** The start_ts of the locks that put or delete a value. TiKV's feed ignores all others. */
+export type LockedKeys = Map<Key, Ts>;
 
 /** TiKV stores a longer value apart from its lock and its commit record. */
 const SHORT_VALUE_BYTES = 255;
@@ -22,8 +22,7 @@ const NO_BYTES = new Uint8Array(0);
 
 export async function lockedKeysIn(view: KvReader, range: KeyRange): Promise<LockedKeys> {
   const locks: LockedKeys = new Map();
-  for await (const page of lockPages(view, range))
-    for (const [key, { startTs, generation }] of page) locks.set(key, { startTs, generation });
+  for await (const page of lockPages(view, range)) for (const [key, { startTs }] of page) locks.set(key, startTs);
   return locks;
 }
 
@@ -48,7 +47,7 @@ export async function rowsOfWrite(
   for (const change of committedVersions(operations)) {
     const { key, startTs, commitTs, value } = change;
     if (!rangeContains(range, key)) continue;
-    if (locks.get(key)?.startTs === startTs) {
+    if (locks.get(key) === startTs) {
       locks.delete(key);
       rows.push({ ...committedRow(change), type: 'commit', value: valueIfShort(value), oldValue: undefined });
     } else
@@ -60,12 +59,11 @@ export async function rowsOfWrite(
     const lock = operation.kind === 'put' ? decodeLock(operation.value) : undefined;
     const known = locks.get(key);
     if (lock === undefined) {
-      if (known !== undefined) rows.push(newFeedRow('rollback', key, known.startTs));
+      if (known !== undefined) rows.push(newFeedRow('rollback', key, known));
       locks.delete(key);
     } else if (changesValue(lock)) {
-      const { startTs, generation } = lock;
-      const isRewritten = known?.startTs === startTs && known.generation === generation;
-      locks.set(key, { startTs, generation });
+      const isRewritten = known === lock.startTs;
+      locks.set(key, lock.startTs);
       rows.push(await prewriteRow(reader, key, isRewritten ? { ...lock, value: valueIfShort(lock.value) } : lock));
     }
   }
@@ -86,9 +84,9 @@ function changesValue({ kind }: Lock): boolean {
 }
 
 async function prewriteRow(reader: KvReader, key: Key, lock: Lock): Promise<FeedRow> {
-  const { startTs, forUpdateTs, generation, value } = lock;
+  const { startTs, forUpdateTs, value } = lock;
   const oldValue = await readValue(reader, key, readTsOf(forUpdateTs > startTs ? forUpdateTs : startTs));
-  return { ...newFeedRow('prewrite', key, startTs), value, oldValue: undefinedIfEmpty(oldValue), generation };
+  return { ...newFeedRow('prewrite', key, startTs), value, oldValue: undefinedIfEmpty(oldValue) };
 }
 
 function committedRow({ key, startTs, commitTs, value, oldValue }: CommittedChange): FeedRow {

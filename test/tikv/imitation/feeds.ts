@@ -19,14 +19,20 @@ import {
   type Timers,
   type Ts,
   yieldNow,
-} from '../../base/index.ts';
-import type { KvSnapshot, WriteOperation } from '../kv/kv-engine.ts';
-import type { RegionObserver } from '../raftstore/region-kv.ts';
-import { MAX_SUBSCRIBER_QUEUE_BYTES } from './limits.ts';
-import type { FeedEvent, FeedRegistration, FeedRow, FeedStream, FeedSubscriber } from './region-feed.ts';
-import type { FeedSourceStore, RegionFeeds } from './region-feeds.ts';
-import { congestedError } from './store-stream.ts';
-import { type LockedKeys, lockedKeysIn, rowsOfWrite, scannedRows } from './tikv-rows.ts';
+} from '../../../base/index.ts';
+import { MAX_SUBSCRIBER_QUEUE_BYTES } from '../../../tikv-lite/feed/limits.ts';
+import type {
+  FeedEvent,
+  FeedRegistration,
+  FeedRow,
+  FeedStream,
+  FeedSubscriber,
+} from '../../../tikv-lite/feed/region-feed.ts';
+import type { FeedSourceStore, RegionFeeds } from '../../../tikv-lite/feed/region-feeds.ts';
+import { congestedError } from '../../../tikv-lite/feed/store-stream.ts';
+import type { KvSnapshot, WriteOperation } from '../../../tikv-lite/kv/kv-engine.ts';
+import type { RegionObserver } from '../../../tikv-lite/raftstore/region-kv.ts';
+import { type LockedKeys, lockedKeysIn, rowsOfWrite, scannedRows } from './feed-rows.ts';
 
 /** TiKV's `cdc.min-ts-interval`. */
 const RESOLVED_TS_INTERVAL_MS = 1000;
@@ -247,7 +253,7 @@ class TikvOnlyStream implements FeedStream {
     for (const [requestId, downstream] of this.#downstreams) {
       if (!downstream.isInitialized) continue;
       let ts = downstream.safeTs;
-      for (const { startTs } of downstream.locks.values()) if (startTs < ts) ts = startTs;
+      for (const startTs of downstream.locks.values()) if (startTs < ts) ts = startTs;
       if (ts > downstream.resolvedTs) downstream.resolvedTs = ts;
       appendTo(byTs, downstream.resolvedTs, requestId);
     }
