@@ -46,7 +46,7 @@ export async function openGateway(options: GatewayOptions): Promise<Deployment> 
     regions: options.cluster,
     upgrade,
     newGatewayGroup: (local) => new ClusterGatewayGroup(cluster, local, { sharesPort: options.sharesPort === true }),
-    newSharedGlobals: (local) => new ClusterGlobals({ ...local, timers, cluster }),
+    newSharedGlobals: (local) => new ClusterGlobals({ ...local, cluster }),
     recoverIds: () => undefined,
   };
 }

@@ -68,7 +68,7 @@ export class RoleServer {
     keeper?.watch(this);
     this.#guard = new IdentityGuard({
       own: () => ({ clusterId: this.cluster?.clusterId, storeId: this.store?.storeId }),
-      isRequired: (path) => INTERNAL_METHODS.has(path) && this.store?.store.features.has('cluster-id-headers') === true,
+      isRequired: (path) => INTERNAL_METHODS.has(path) && this.store !== undefined,
       clock: env.clock,
       logger,
     });

@@ -54,11 +54,6 @@ export function addAdmissionService(
       if (driver?.isBootstrapped !== true)
         throw new RpcError('unavailable', 'the cluster has no PD leader or no store yet');
       if (areTikv(driver.getAllStores())) throw new RpcError('unimplemented', 'the stores are TiKV');
-      if (!driver.features.has('nodes'))
-        throw new RpcError(
-          'unavailable',
-          'the cluster has not finished its upgrade to a release with nodes; see `shoal ctl features`',
-        );
       await checkAddress('the PD leader', request, links);
       return {};
     },

@@ -4,10 +4,9 @@
  * change feed.
  */
 
-import { type Disk, hasFeature, keyOf, maxOfTs, PeriodicTask, pause, type Ts } from '../../base/index.ts';
-import { binlogpb, callOnce, rpcErrorOf } from '../../base/rpc/index.ts';
+import { type Disk, keyOf, maxOfTs, PeriodicTask, pause, type Ts } from '../../base/index.ts';
 import { HistoryForkedError } from '../../binlog/index.ts';
-import { type History, type HistorySource, nodeVersions } from '../../binlog/remote/index.ts';
+import type { History, HistorySource } from '../../binlog/remote/index.ts';
 import { PdError, type RecoveryRecord } from '../../pd/index.ts';
 import { inTransaction, renewServerUuid, serverUuid, skipLostIds } from '../../sql/index.ts';
 import { type ChangeFeed, readRecordedSafePoint, TransactionError } from '../../tikv-lite/index.ts';
@@ -16,7 +15,6 @@ import { removeBinlogNode } from './binlog-members.ts';
 
 const POLL_MS = 2000;
 const RETRY_MS = 200;
-const PROBE_TIMEOUT_MS = 1000;
 
 export class ClusterHistory implements HistorySource {
   readonly #cluster: StorageAccess;
@@ -25,7 +23,6 @@ export class ClusterHistory implements HistorySource {
   #history: History | undefined;
   /** The fork that `#history` reflects. */
   #forkId: number | undefined;
-  #hasLoggedOldNode = false;
 
   private constructor(cluster: StorageAccess) {
     this.#cluster = cluster;
@@ -72,66 +69,35 @@ export class ClusterHistory implements HistorySource {
   async #lastRecovery(): Promise<RecoveryRecord | null> {
     const { pd, storage } = this.#cluster;
     if (storage.isTikv === true) return null;
-    return pd.ask({ kind: 'recovery' }).catch((error: unknown) => {
-      // Early versions of PD do not know the request.
-      if (error instanceof PdError && (error.kind === 'unsupported' || error.kind === 'invalid-value')) return null;
-      throw error;
-    });
+    return pd.ask({ kind: 'recovery' });
   }
 
   async #load(recovery: RecoveryRecord | null): Promise<void> {
     const { storage, random } = this.#cluster;
-    const fork = recovery?.fork !== undefined && (await this.#beginHistory(recovery)) ? recovery.fork : undefined;
+    const fork = recovery?.fork;
+    if (recovery !== null && fork !== undefined) await this.#beginHistory(recovery);
     const history = { serverUuid: await serverUuid(storage, random), hasLostRegions: fork?.hasLostRegions === true };
     const hasForked = history.serverUuid !== this.#history?.serverUuid;
     [this.#history, this.#forkId] = [history, fork?.id];
     if (hasForked) for (const listener of [...this.#listeners]) listener(history);
   }
 
-  /** Renews the server UUID and skips the lost table ids, once for each fork. Returns false if that has to wait for an upgrade. */
-  async #beginHistory({ fork, lostStores }: RecoveryRecord): Promise<boolean> {
+  /** Renews the server UUID and skips the lost table ids, once for each fork. */
+  async #beginHistory({ fork, lostStores }: RecoveryRecord): Promise<void> {
     const { pd, storage, random } = this.#cluster;
     const key = keyOf(`mshoal:history:${fork?.id}`);
-    if ((await storage.getLatest(key)) !== undefined) return true;
+    if ((await storage.getLatest(key)) !== undefined) return;
     // A lost node had its binlog node at the address of its store.
     const stores = await pd.getAllStores({ includeTombstones: true });
     const inUse = new Set(stores.flatMap(({ state, address }) => (state === 'tombstone' ? [] : [address])));
     for (const { storeId, address } of stores)
       if (lostStores.includes(storeId) && !inUse.has(address)) await removeBinlogNode(pd, storage, address);
-    if (await this.#runsOldBinlogNode()) return false;
     await inTransaction(storage, async (transaction) => {
       if ((await transaction.get(key)) !== undefined) return;
       transaction.put(key, Buffer.from(String(transaction.startTs)));
       renewServerUuid(transaction, random);
       await skipLostIds(transaction);
     });
-    return true;
-  }
-
-  /**
-   * Such a node would write other files than the rest. The active feature version cannot decide this, because the nodes
-   * that were lost before an upgrade hold it back.
-   */
-  async #runsOldBinlogNode(): Promise<boolean> {
-    const { storage, logger } = this.#cluster;
-    for (const [address, version] of await nodeVersions(storage)) {
-      if (hasFeature(version, 'history-forks')) continue;
-      const isRunning = await callOnce({ ...this.#cluster, address }, binlogpb.BinaryLogDefinition, (log) =>
-        log.files({ log: '', mayLag: false }, { timeoutMs: PROBE_TIMEOUT_MS }),
-      ).then(
-        () => true,
-        (error: unknown) => rpcErrorOf(error).code !== 'unavailable',
-      );
-      if (!isRunning) continue;
-      if (!this.#hasLoggedOldNode)
-        logger.error(
-          { address },
-          'the recovered cluster cannot start a new history until this binlog node is upgraded',
-        );
-      this.#hasLoggedOldNode = true;
-      return true;
-    }
-    return false;
   }
 
   /** Returns a feed whose subscriptions fail at a fork, so that columnar replicas are rebuilt. */

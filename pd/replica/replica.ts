@@ -9,7 +9,6 @@
 
 import {
   type Clock,
-  hasFeature,
   type Logger,
   pause,
   type Random,
@@ -59,7 +58,7 @@ import {
 import { MajorityClock } from './majority-clock.ts';
 import { MemberHealth, type MemberHealthReport } from './member-health.ts';
 import { applyChange, decodeMap, encodeChange, encodeMap, type MapChange, type SharedMap } from './shared-map.ts';
-import { featureVersionInMap, tsoBoundInMap } from './shared-state.ts';
+import { tsoBoundInMap } from './shared-state.ts';
 
 /** Messages may be lost, duplicated or delayed. */
 export interface MemberTransport {
@@ -589,10 +588,8 @@ export class Replica {
       this.#appliedIndex = snapshot.index;
     }
     for (const entry of committedEntries) this.#applyEntry(entry);
-    for (const { requestContext, extraElectionTicks = 0 } of readStates) {
-      const isLong = extraElectionTicks > 0 && hasFeature(featureVersionInMap(this.#replicatedState), 'long-leases');
-      this.#lease.onRenewalConfirmed(requestContext, isLong ? extraElectionTicks : 0);
-    }
+    for (const { requestContext, extraElectionTicks = 0 } of readStates)
+      this.#lease.onRenewalConfirmed(requestContext, extraElectionTicks);
     if (!this.#node.isLeader && this.#pendingProposals.size > 0) this.#rejectPendingProposals('the leader has changed');
   }
 

@@ -8,11 +8,9 @@
  */
 
 import {
-  type ActiveFeatures,
   commonVersion,
   DiskError,
   type Env,
-  featuresAt,
   type Key,
   type KeyRange,
   type Logger,
@@ -25,7 +23,7 @@ import {
   type Ts,
   type ValueOrPromise,
 } from '../../base/index.ts';
-import { activeVersionOf, checkStoreVersion, storeVersions, withActiveVersion } from '../cluster/features.ts';
+import { checkStoreVersion, storeVersions, withActiveVersion } from '../cluster/features.ts';
 import {
   advanceGcSafePoint,
   advanceTxnSafePoint,
@@ -345,10 +343,6 @@ export class PlacementDriver {
     this.#coordinator.onStoreHeartbeat(heartbeat, this.#nowMs);
     this.#hotRegions.recordHeartbeat(heartbeat, this.#tree);
     return this.recovery.onStoreHeartbeat(storeId, inventory);
-  }
-
-  get features(): ActiveFeatures {
-    return featuresAt(activeVersionOf(this.#state));
   }
 
   #memberVersions(): readonly ProcessVersion[] {

@@ -23,7 +23,7 @@ import {
 import type { ColumnarRouter } from '../columnar/columnar-router.ts';
 import { chooseEngine, declaresColumnar, mayGainFromReplicas, requireColumnarPlan } from '../columnar/engine-choice.ts';
 import { showCreateTable, showCreateView, showDatabaseWithPolicy } from '../execution/ddl/show-create.ts';
-import { hasUndecidedFormat, withShownFormats, writeAndStoreVectorFormats } from '../execution/ddl/vector-formats.ts';
+import { hasUndecidedFormat, writeAndStoreVectorFormats } from '../execution/ddl/vector-formats.ts';
 import { isViewValid } from '../execution/ddl/view-references.ts';
 import { queryTextForExplain } from '../execution/ddl/view-text.ts';
 import { DeletePlan } from '../execution/dml/delete.ts';
@@ -589,8 +589,7 @@ export class SqlPlanner implements StatementPlanner {
     }
     const { ids } = this.#catalogOf(table);
     const nextId = table.columns.some(generatesIds) ? await ids.peek(table) : 1n;
-    const shown = await withShownFormats(this.catalog, tableInZone(table, zone));
-    return { kind: 'table', text: showCreateTable(database, shown, nextId, dialect) };
+    return { kind: 'table', text: showCreateTable(database, tableInZone(table, zone), nextId, dialect) };
   }
 
   /** Throws 1049. */

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { DirectoryTarget } from '../../backup/directory-target.ts';
 import { manifestsIn } from '../../backup/layout.ts';
 import { verifyTarget } from '../../backup/verify.ts';
-import { FEATURES, MemoryDisk } from '../../base/index.ts';
+import { MemoryDisk } from '../../base/index.ts';
 import { type BackedServer, openBackedServer, refusal, run, untilShipped } from './backed-server.ts';
 
 const [ONE, OTHER] = ['11111111-2222-4333-8444-555555555555', '99999999-2222-4333-8444-555555555555'];
@@ -193,39 +193,21 @@ test('global indexes refer to the new partitions of a table that is restored und
   assert.match(await refusal(server, "INSERT INTO e.t2 VALUES (3, 'x', 7)"), /^1062/);
 });
 
-test('until an upgrade enables vectors, RESTORE refuses tables with a VECTOR column and accepts the others', async () => {
-  const disk = new MemoryDisk();
-  await using source = await openBackedServer(disk, ONE);
-  await run(source, 'CREATE DATABASE d', 'CREATE TABLE d.t (e VECTOR(2))', 'CREATE TABLE d.plain (e LONGBLOB)');
-  await run(source, "INSERT INTO d.t VALUES ('[1,2]')", `BACKUP DATABASE * TO ${TARGET}`);
-  await using held = await openBackedServer(disk, OTHER, undefined, FEATURES.vectors - 1);
-  for (const objects of ['TABLE d.t', 'DATABASE d'])
-    assert.match(await refusal(held, `RESTORE ${objects} FROM ${TARGET}`), /RESTORE of a VECTOR column/);
-  await run(held, `RESTORE TABLE d.plain FROM ${TARGET}`);
-  assert.deepEqual(await held.rows('SHOW TABLES FROM d'), ['plain']);
-  await using empty = await openBackedServer(disk, OTHER, undefined, FEATURES.vectors - 1);
-  assert.match(await refusal(empty, `RESTORE DATABASE * FROM ${TARGET}`), /RESTORE of a VECTOR column/);
-  assert.deepEqual(await empty.rows("SHOW DATABASES LIKE 'd'"), []);
-});
-
-test('a restore replays the removal of a large partition, which rebuilds the global indexes only before the upgrade', async () => {
-  for (const isUpgraded of [false, true]) {
-    const version = FEATURES['leftover-entries'] - (isUpgraded ? 0 : 1);
-    await using server = await openBackedServer(new MemoryDisk(), ONE, undefined, version);
-    await run(
-      server,
-      'CREATE DATABASE d',
-      'CREATE TABLE d.t (id INT PRIMARY KEY GLOBAL, p INT) PARTITION BY HASH (p) PARTITIONS 2',
-      `INSERT INTO d.t VALUES ${Array.from({ length: 1001 }, (_, i) => `(${i}, ${Math.sign(i)})`)}`,
-      `BACKUP LOGS TO ${TARGET}`,
-      `BACKUP DATABASE * TO ${TARGET}`,
-    );
-    const tableId = () => server.sql.session.session.planner.catalog.snapshot().table('d', 't')?.id;
-    const before = tableId();
-    await run(server, 'ALTER TABLE d.t TRUNCATE PARTITION p1', 'INSERT INTO d.t VALUES (7, 2)');
-    assert.equal(tableId() === before, isUpgraded);
-    await untilShipped(server);
-    await run(server, `RESTORE DATABASE d AS e FROM ${TARGET} RESTORED_TS = 'end'`, 'ADMIN CHECK TABLE e.t');
-    assert.deepEqual(await server.rows('SELECT id FROM e.t ORDER BY id'), ['0', '7']);
-  }
+test('a restore replays the removal of a large partition, which keeps the global indexes', async () => {
+  await using server = await openBackedServer(new MemoryDisk(), ONE);
+  await run(
+    server,
+    'CREATE DATABASE d',
+    'CREATE TABLE d.t (id INT PRIMARY KEY GLOBAL, p INT) PARTITION BY HASH (p) PARTITIONS 2',
+    `INSERT INTO d.t VALUES ${Array.from({ length: 1001 }, (_, i) => `(${i}, ${Math.sign(i)})`)}`,
+    `BACKUP LOGS TO ${TARGET}`,
+    `BACKUP DATABASE * TO ${TARGET}`,
+  );
+  const tableId = () => server.sql.session.session.planner.catalog.snapshot().table('d', 't')?.id;
+  const before = tableId();
+  await run(server, 'ALTER TABLE d.t TRUNCATE PARTITION p1', 'INSERT INTO d.t VALUES (7, 2)');
+  assert.equal(tableId(), before);
+  await untilShipped(server);
+  await run(server, `RESTORE DATABASE d AS e FROM ${TARGET} RESTORED_TS = 'end'`, 'ADMIN CHECK TABLE e.t');
+  assert.deepEqual(await server.rows('SELECT id FROM e.t ORDER BY id'), ['0', '7']);
 });

@@ -18,7 +18,6 @@ import {
 import { localPdClient, PlacementDriver, type StoreDescriptor, withFeatureVersion } from '../../pd/index.ts';
 import { ReplicatedPd } from '../../pd/replica/replicated-pd.ts';
 import type { Message } from '../../raft/index.ts';
-import { ClusterFeatures } from '../../tikv-lite/client/cluster-features.ts';
 import { openStandaloneStore } from '../../tikv-lite/index.ts';
 import { singleReplicaRegion } from '../../tikv-lite/raftstore/open-store.ts';
 import { noTransport } from '../../tikv-lite/raftstore/transport.ts';
@@ -105,14 +104,9 @@ test('PD enables the features of a new version only when all stores support them
   assert.equal((await world.settle(driver.admin.ask(ACTIVATE))).activeVersion, BASELINE);
 
   await world.settle(driver.putStore(store(1, NEW_STORE)));
-  const client = new ClusterFeatures(localPdClient(driver));
-  await world.settle(client.refresh());
-  assert.equal(client.has('stored-feature-version'), false);
   assert.equal((await readJson(world, env, '/pd/cluster'))['format'], 1);
 
   assert.equal((await world.settle(driver.admin.ask(ACTIVATE))).activeVersion, NEWEST);
-  await world.settle(client.refresh());
-  assert.equal(client.has('stored-feature-version'), true);
   assert.equal((await readJson(world, env, '/pd/cluster'))['format'], 3);
   await world.settle(driver.close());
   driver = await open();

@@ -6,11 +6,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { FEATURES, realEnv } from '../../base/index.ts';
 import { Shoal, Snapshot } from '../../embedded/index.ts';
-import { containsPaddedBounds, openSql } from '../../sql/index.ts';
-import { SqlHarness } from '../sql/support/sql-harness.ts';
-import { openTestStorage } from '../sql/support/test-storage.ts';
 
 const SNAPSHOT = join(import.meta.dirname, '..', '..', '..', 'test', 'upgrade', 'padded-strings-0.14.5.snapshot');
 const PARTITIONING =
@@ -42,21 +38,4 @@ test('a partitioned table of Shoal 0.14.5 keeps its placement until PARTITION BY
   await db.query(`ALTER TABLE ranged ${PARTITIONING}`);
   await using reopened = await Shoal.create({ from: await db.snapshot() });
   assert.equal(await valuesOf(reopened, "SELECT id FROM ranged PARTITION (low) WHERE s = 'm\r'"), '3');
-});
-
-test('the new placement and its backup format are used only once their feature version is active', async () => {
-  for (const isActive of [false, true]) {
-    const storage = await openTestStorage();
-    const featureVersion = FEATURES['padded-keys'] - (isActive ? 0 : 1);
-    const harness = SqlHarness.over(
-      await openSql({ env: realEnv, storage, version: '0.1.0', systemTimeZone: 'UTC', variables: {}, featureVersion }),
-    );
-    await harness.query('CREATE DATABASE d');
-    await harness.query(`CREATE TABLE d.t (s VARCHAR(9) COLLATE utf8mb4_bin) ${PARTITIONING}`);
-    await harness.query("INSERT INTO d.t VALUES ('m\r')");
-    const { rows } = await harness.query('SELECT * FROM d.t PARTITION (low)');
-    const needsNewFormat = await containsPaddedBounds(storage.snapshot(await storage.currentTs()), undefined);
-    await harness.close();
-    assert.deepEqual([rows.length === 1, needsNewFormat], [isActive, isActive]);
-  }
 });

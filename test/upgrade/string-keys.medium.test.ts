@@ -7,11 +7,7 @@ import assert from 'node:assert/strict';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { FEATURES, realEnv } from '../../base/index.ts';
 import { Shoal } from '../../embedded/index.ts';
-import { containsCollationKeys, openSql } from '../../sql/index.ts';
-import { SqlHarness } from '../sql/support/sql-harness.ts';
-import { openTestStorage } from '../sql/support/test-storage.ts';
 import { unpackDirectory } from '../support/packed-directory.ts';
 import { FIXTURES } from './stored-contents.ts';
 
@@ -216,29 +212,4 @@ test('indexes on JSON_VALUE of 0.18.0 give case-sensitive results, and accept ot
   await db.query(insert);
   assert.deepEqual([await find('aB3'), await find('ab3')], ['1', '3']);
   assert.deepEqual(await checkMessages(db, 'links'), ['OK']);
-});
-
-test('the new keys and their backup format are used only once their feature version is active', async () => {
-  const definitions = [
-    '(s VARCHAR(9) COLLATE utf8mb4_unicode_ci, KEY (s))',
-    '(s VARCHAR(9) COLLATE utf8mb4_unicode_ci) PARTITION BY KEY (s) PARTITIONS 7',
-    '(s VARCHAR(9) COLLATE utf8mb4_zh_0900_as_cs)',
-  ];
-  for (const isActive of [false, true]) {
-    const storage = await openTestStorage();
-    const featureVersion = FEATURES['collation-keys'] - (isActive ? 0 : 1);
-    const harness = SqlHarness.over(
-      await openSql({ env: realEnv, storage, version: '0.1.0', systemTimeZone: 'UTC', variables: {}, featureVersion }),
-    );
-    await harness.query('CREATE DATABASE d');
-    const needsNewFormat: boolean[] = [];
-    for (const definition of definitions) {
-      await harness.query(`CREATE TABLE d.t ${definition}`);
-      await harness.query('ALTER TABLE d.t ADD KEY (s(2)), FORCE');
-      needsNewFormat.push(await containsCollationKeys(storage.snapshot(await storage.currentTs()), undefined));
-      await harness.query('DROP TABLE d.t');
-    }
-    await harness.close();
-    assert.deepEqual(needsNewFormat, [isActive, isActive, isActive]);
-  }
 });

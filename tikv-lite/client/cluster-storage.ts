@@ -5,7 +5,6 @@ import { type PdClient, PdError } from '../../pd/index.ts';
 import type { OwnStore } from '../txn/kv-service.ts';
 import { ChangeNotices } from './change-notices.ts';
 import { ClientStorage } from './client-storage.ts';
-import { ClusterFeatures } from './cluster-features.ts';
 import { clusterOracle } from './cluster-oracle.ts';
 import type { GcOptions } from './garbage-collector.ts';
 import { COLOCATED_LOCK_TTL_MS, HeartBeats } from './heart-beats.ts';
@@ -73,7 +72,6 @@ export class ClusterStorage extends ClientStorage {
   readonly #pd: PdClient;
   readonly #safePointTimes: SafePointTimes;
   readonly #sameZoneStores: SameZoneStores | undefined;
-  readonly features: ClusterFeatures;
   readonly #safePointPollTask: PeriodicTask;
   readonly #gcBarrier: ReaderGcBarrier | undefined;
   #safePointRequest: Promise<void> | undefined;
@@ -86,13 +84,12 @@ export class ClusterStorage extends ClientStorage {
     const node = own && new NodeStores({ ...options, own });
     const stores = isTikv ? new TikvStores(options.stores) : (node ?? options.stores);
     const regions = new RegionCache({ ...options, stores, causes, isNear: (storeId) => near?.has(storeId) === true });
-    const features = new ClusterFeatures(pd);
     const localReads = own && node && new LocalReads({ own, stores: node, leaders: regions, clock, timers });
     super({
       router: regions,
       intentAttacher: new IntentAttacher(regions, own),
-      localReadRouter: localReads && ((ts) => (features.has('local-reads') ? localReads.routerAt(ts) : undefined)),
-      traits: isTikv ? tikvTraits(options.stores.tikvDialect) : shoalTraits({ kind: 'cluster', features }),
+      localReadRouter: localReads && ((ts) => localReads.routerAt(ts)),
+      traits: isTikv ? tikvTraits(options.stores.tikvDialect) : shoalTraits({ kind: 'cluster' }),
       recordsOrder: options.recordsOrder === true,
       oracle: clusterOracle(pd, { timers, random }, causes),
       clock,
@@ -102,8 +99,7 @@ export class ClusterStorage extends ClientStorage {
       authority: {
         pd,
         graceMs: safePointTimes.graceMs,
-        rangesToScan: (safePoint) =>
-          rangesToScanForLocks(regions, safePoint, { asksStores: !isTikv && features.has('lock-free-ranges') }),
+        rangesToScan: (safePoint) => rangesToScanForLocks(regions, safePoint, { asksStores: !isTikv }),
       },
       garbage: new SafePointLease(clock),
       heartBeats: new HeartBeats(
@@ -119,7 +115,6 @@ export class ClusterStorage extends ClientStorage {
     this.#node = node;
     this.#outageCauses = causes;
     this.#sameZoneStores = near;
-    this.features = features;
     this.#pd = pd;
     this.#safePointTimes = safePointTimes;
     const round = (): void => {
@@ -176,14 +171,10 @@ export class ClusterStorage extends ClientStorage {
     await this.#node?.close();
   }
 
-  /**
-   * Fetches the safe point and renews its lease. If PD does not respond, nothing changes. The stores' features are fetched
-   * first, so that the first transaction knows them.
-   */
+  /** Fetches the safe point and renews its lease. If PD does not respond, nothing changes. */
   async #fetchSafePoint(): Promise<void> {
     const askedAtMs = this.context.clock.monotonicMs();
     try {
-      if (!this.isTikv) await this.features.refresh();
       const { txnSafePoint } = await this.#pd.getGcState();
       this.context.garbage.advance(txnSafePoint);
       this.context.garbage.renew(askedAtMs + this.#safePointTimes.leaseMs);

@@ -8,8 +8,8 @@
  *
  *   key:   first key, its statement order(6), entries for the other keys, length of the first key(2), format(1), marker
  *
- * Format 1 is a pair under a common prefix, which the binlog deletes after it has read it. It is written until the
- * upgrade that allows format 2 is finished, and for keys that are too long for format 2.
+ * Format 1 is a pair under a common prefix, which the binlog deletes after it has read it. It is written for
+ * keys that are too long for format 2, or are not those of rows.
  *
  *   key:   prefix, start_ts(8), number of the record(8)
  *   value: format(1), entries
@@ -50,12 +50,12 @@ export function isOrderRecord(key: Key): boolean {
 }
 
 /**
- * Adds the order records of a transaction to its buffer, and calls `yieldPoint` in between. `besideRows` allows format 2.
+ * Adds the order records of a transaction to its buffer, and calls `yieldPoint` in between.
  * Rejects with TransactionError if the buffer is full.
  */
 export async function writeOrderRecords(
   buffer: Membuffer,
-  { startTs, besideRows }: { readonly startTs: Ts; readonly besideRows: boolean },
+  startTs: Ts,
   yieldPoint: () => Promise<void>,
 ): Promise<void> {
   const writes = buffer.view({ start: MIN_KEY }, false);
@@ -66,7 +66,7 @@ export async function writeOrderRecords(
       const [key, { order }] = next.value;
       if (order !== undefined) entries.push([key, order]);
     }
-    if (besideRows && entries.every(([key]) => isRecordKey(key) && key.length <= MAX_ROW_KEY_BYTES)) {
+    if (entries.every(([key]) => isRecordKey(key) && key.length <= MAX_ROW_KEY_BYTES)) {
       for (const key of encodeEntriesAsKeys(entries)) buffer.write(key, null, undefined, false);
     } else if (entries.length > 0) {
       const key = `${PREFIX}${encodeUint64(startTs)}${encodeUint64(number)}` as Key;

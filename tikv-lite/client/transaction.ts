@@ -248,7 +248,6 @@ export class ClientTransaction extends UnionReader implements Transaction {
       startTs: this.startTs,
       buffer: this.buffer,
       checkInterrupted: this.#checkInterrupted,
-      sharesParents: this.#locks.features.has('validated-references'),
       lockedAt: (key) => this.#locks.locked?.get(key),
     });
     return this.#foreignKeyChecks;
@@ -291,8 +290,7 @@ export class ClientTransaction extends UnionReader implements Transaction {
   async #writeStatementOrderRecords(): Promise<void> {
     this.#needsOrderRecords = false;
     try {
-      const besideRows = this.#locks.features.has('order-records-beside-rows');
-      await writeOrderRecords(this.buffer, { startTs: this.startTs, besideRows }, () => this.yieldPoint());
+      await writeOrderRecords(this.buffer, this.startTs, () => this.yieldPoint());
     } catch (error) {
       await this.rollback();
       throw error;
@@ -361,7 +359,7 @@ export class ClientTransaction extends UnionReader implements Transaction {
       wasOvertaken: this.#context.timers.scheduler.hasOvertaken(this.startedMs),
       isPrepared,
       recordPrepared,
-      movesNotes: !isPrepared && this.#context.traits.movesNotes && this.#locks.features.has('notes-beside-rows'),
+      movesNotes: !isPrepared && this.#context.traits.movesNotes,
       sharesKeys: this.#locks.sharesKeys,
       requiresLocks: this.primary !== undefined && this.#locks.checksHeldLocks,
       checkInterrupted: this.#checkInterrupted,

@@ -11,7 +11,6 @@
  */
 
 import {
-  type ActiveFeatures,
   appendTo,
   isPromise,
   NO_TS,
@@ -82,8 +81,6 @@ export interface RegionFeedsOptions {
   /** An upper bound on the commits that were applied before the feeds observe the store, if one is known. */
   readonly observedAfter?: Ts | undefined;
   readonly waitingBytes?: number | undefined;
-  /** The cluster's active features. The default is all. */
-  readonly features?: ActiveFeatures | undefined;
 }
 
 interface PendingRegistration {
@@ -344,8 +341,6 @@ export class RegionFeeds implements RegionObserver {
 
   /** Starts to read the locks of newly committed large transactions, and forgets those that have none left. */
   #scanCommittedLocks(registration: Registration): void {
-    // Until then the locks hold back the resolved ts, and their changes are sent when they are resolved.
-    if (this.#options.features?.has('changes-from-locks') === false) return;
     const { regionId, request, stream } = registration;
     const region = this.#options.host.region(regionId);
     const { engine } = this.#requireStore();

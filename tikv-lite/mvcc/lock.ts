@@ -94,8 +94,6 @@ export function isMinCommitTsAbove(record: Uint8Array, high: number, low: number
  * removes. A heartbeat can still raise it, to claim commit priority.
  */
 export const NEVER_EXPIRES = 4_294_966_998;
-/** The only TTL that releases before the feature 'prepared-priority' take for that of a prepared transaction. */
-export const MAX_TTL_MS = 0xffff_ffff;
 
 /** Returns whether the lock has outlived its TTL as of `currentTs`. A lock is alive in its last millisecond. */
 export function isExpired({ startTs, ttlMs }: Pick<Lock, 'startTs' | 'ttlMs'>, currentTs: Ts): boolean {

@@ -7,17 +7,14 @@
  */
 
 import {
-  type ActiveFeatures,
   assert,
   type Disk,
   DiskError,
   defined,
   type Env,
-  featuresAt,
   type KeyRange,
   type Logger,
   MIN_KEY,
-  NEWEST_FEATURE_VERSION,
   OwnLockError,
   type PeerId,
   type RegionId,
@@ -73,8 +70,6 @@ export interface StoreOptions {
   readonly observers?: readonly RegionObserver[];
   readonly traffic?: TableTraffic | undefined;
   readonly transport?: StoreTransport;
-  /** The features that the store may use; by default all. */
-  readonly features?: ActiveFeatures | undefined;
   readonly logger?: Logger | undefined;
   /** The engine to use instead of LevelDB below `directory`. */
   readonly openEngine?: (() => Promise<KvEngine>) | undefined;
@@ -211,7 +206,6 @@ async function openLockedDirectory(env: Env, options: StoreOptions, claimed: Loc
       replicas,
       divergedPeers: await readDivergedPeers(engine),
       transport: options.transport ?? noTransport,
-      features: options.features ?? featuresAt(NEWEST_FEATURE_VERSION),
       observers: options.observers ?? [],
       traffic: options.traffic,
       logger: options.logger,

@@ -3,7 +3,7 @@
  * by the other components that it calls, so that none of them imports `store.ts`.
  */
 
-import type { ActiveFeatures, Env, Logger } from '../../base/index.ts';
+import type { Env, Logger } from '../../base/index.ts';
 import type { KvEngine } from '../kv/kv-engine.ts';
 import type { RaftLog } from './log/raft-log.ts';
 import type { Peer } from './peer/peer.ts';
@@ -14,7 +14,6 @@ import type { StoreTransport } from './transport.ts';
 export interface StoreContext extends Omit<PeerHost<Peer>, 'changes' | 'registry' | 'loop' | 'clock' | 'sender'> {
   readonly env: Env;
   readonly directory: string;
-  readonly features: ActiveFeatures;
   readonly engine: KvEngine;
   readonly log: RaftLog;
   readonly transport: StoreTransport;

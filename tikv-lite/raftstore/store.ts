@@ -8,7 +8,6 @@
  */
 
 import {
-  type ActiveFeatures,
   type Env,
   type Key,
   type KeyRange,
@@ -71,7 +70,6 @@ export interface StoreDependencies {
   readonly traffic?: TableTraffic | undefined;
   readonly logger: Logger | undefined;
   readonly maxProposalBytes?: number | undefined;
-  readonly features: ActiveFeatures;
   readonly releaseLock: () => Promise<void>;
 }
 
@@ -94,7 +92,6 @@ export interface StoreStatistics {
 export class Store implements StoreContext, PeerHost<Peer> {
   readonly storeId: StoreId;
   readonly clusterId: number;
-  readonly features: ActiveFeatures;
   readonly env: Env;
   readonly directory: string;
   readonly engine: KvEngine;
@@ -126,7 +123,6 @@ export class Store implements StoreContext, PeerHost<Peer> {
 
   constructor(parts: StoreDependencies) {
     this.storeId = parts.storeId;
-    this.features = parts.features;
     this.clusterId = parts.clusterId;
     this.env = parts.env;
     this.directory = parts.directory;

@@ -65,7 +65,7 @@ export interface StoreAdapter {
   commands(commands: TxnCommands, kv: KvService, logger: Logger | undefined): TxnCommands;
 }
 
-export interface StoreNodeOptions extends Omit<StoreOptions, 'bootstrap' | 'features'> {
+export interface StoreNodeOptions extends Omit<StoreOptions, 'bootstrap'> {
   /** Must not be shared with another store, because commands for its regions arrive through it. */
   readonly pd: PdClient;
   readonly transport: StoreTransport;
@@ -185,10 +185,10 @@ async function assembleStoreNode(
       if ((store?.regions.length ?? 0) > 0) options.expelled?.(reason);
     },
   });
-  const feeds = new RegionFeeds({ host, oracle: pd, timers: env.timers, recentBytes: options.recentBytes, features });
+  const feeds = new RegionFeeds({ host, oracle: pd, timers: env.timers, recentBytes: options.recentBytes });
   const adaptedFeeds = options.adapter?.feeds(feeds, env.timers, () => defined(store, 'the store is open'));
   const observers = [host, feeds, ...(adaptedFeeds ? [adaptedFeeds] : []), worker, ...(options.observers ?? [])];
-  store = await openStore(env, { ...options, bootstrap, features, observers });
+  store = await openStore(env, { ...options, bootstrap, observers });
   const safe = new SafeTimestamps();
   const collector = new GcWorker({ host, pd, timers: env.timers, logger });
   const service = new StoreKvService(store, host, new WriteQuota(), safe, () => collector.safePoint, activity);

@@ -31,9 +31,9 @@ export interface RequestContext {
 
 /** The commands that can be sent over the network. */
 interface Commands extends Omit<RegionService, 'range' | 'shortcuts' | 'leaderStoreId'> {
-  /** Concerns the whole store, whatever region the context names. Only stores with the feature 'local-reads' know it. */
+  /** Concerns the whole store, whatever region the context names. */
   readIndexes(request: ReadIndexesRequest): readonly RegionReadIndex[];
-  /** Also concerns the whole store, and needs the feature 'lock-free-ranges'. */
+  /** Also concerns the whole store. */
   lockFreeRanges(safePoint: Ts): readonly KeyRange[];
 }
 

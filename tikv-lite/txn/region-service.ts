@@ -166,7 +166,7 @@ export interface RegionService extends RegionReads {
 
   /**
    * Returns a timestamp from which on a one-phase prewrite that follows soon may choose its commit_ts, or NO_TS if the
-   * keys are busy. Only stores with the feature 'combined-range-requests' know it.
+   * keys are busy.
    */
   reserveCommit(request: ReserveCommitRequest): ValueOrPromise<Ts>;
   prewrite(request: PrewriteRequest): ValueOrPromise<PrewriteReply>;

@@ -294,10 +294,9 @@ export class RelayLog {
     return { id, writer: this.#epoch, start, end, received, gtids: gtids.toString(), endsInTransaction, source };
   }
 
-  /** Becomes the log's writer, unless the run is fenced or some gateway does not support relay logs. */
+  /** Becomes the log's writer, unless the run is fenced. */
   async #claim(): Promise<void> {
     const { server, channel } = this.#options;
-    if (!(await server.sharedPlanner.catalog.features.isActive('relay-logs'))) return;
     this.#head = await inTransaction(server.storage, async (transaction) => {
       if ((await readProgress(transaction, channel))?.epoch !== this.#epoch) throw sqlErrors.queryInterrupted();
       const found = await readRelayHead(transaction, channel);

@@ -79,17 +79,9 @@ export class CounterOwners {
     link?.serve((request) => this.#serve(request));
   }
 
-  /** False until a rolling upgrade from before 0.16.0 has finished. Until then, tables use ranges by default. */
-  get areKnown(): boolean {
-    return this.#membership.features.has('ordered-ids');
-  }
-
-  /** Whether counters may have owners. Otherwise they are moved in the store, which every version understands. */
-  get areUsed(): boolean {
-    return (
-      !this.#isClosed &&
-      this.#membership.features.has(this.preferred === PD_OWNER ? 'ordered-ids' : 'gateway-sequencers')
-    );
+  /** Once it is closed, this gateway moves counters in the store. */
+  get isClosed(): boolean {
+    return this.#isClosed;
   }
 
   /** Returns undefined if the owner is another gateway that does not respond. Rejects with TransactionError. */
@@ -202,9 +194,8 @@ export class CounterOwners {
 
   /** Releases this gateway's counters, or those that it has `used` from PD, which may be stopping too. */
   async close(used: readonly Key[]): Promise<void> {
-    const wereUsed = this.areUsed;
+    if (this.#isClosed) return;
     this.#isClosed = true;
-    if (!wereUsed) return;
     try {
       for (const key of this.preferred === PD_OWNER ? used : this.#ownSequencer.names())
         await this.#releaseDirectly(this.preferred, key as Key);

@@ -173,8 +173,6 @@ export class Counters {
 
   async #grantRange(batch: MoveBatch, response: SequenceResponse): Promise<CounterGrant> {
     const { counter, moves, use } = batch;
-    // At the end of a rolling upgrade, other gateways may already use an owner for the table.
-    if (counter.isVisible) await this.release(counter.key);
     const { grant, openFrom } = await inTransaction(this.#storage, async (transaction) => {
       const before = await readCounter(transaction, counter.key);
       const base = before.stored === response.last ? 0n : largerId(before.stored, response.last);
@@ -202,7 +200,7 @@ export class Counters {
     let released: OwnerRecord | undefined;
     for (;;) {
       if (use.owner === undefined) use.owner = owners.preferred;
-      const asked = owners.areUsed ? use.owner : null;
+      const asked = owners.isClosed ? null : use.owner;
       const response =
         asked === null ? undefined : await owners.send(asked, { name: key, moves, grant, releases: false });
       if (response !== undefined && response.states.length > 0) return response.states;
@@ -212,24 +210,24 @@ export class Counters {
         const owner = isSameRecord(record, released) ? undefined : record?.owner;
         if (
           owner === undefined &&
-          (!owners.areUsed || (record?.unownedUntilMs ?? 0) > physicalMsOf(transaction.startTs))
+          (owners.isClosed || (record?.unownedUntilMs ?? 0) > physicalMsOf(transaction.startTs))
         )
-          return { kind: 'moved', states: moveInStore(transaction, batch, stored, owners.areKnown) };
+          return { kind: 'moved', states: moveInStore(transaction, batch, stored) };
         if (response !== undefined && asked === (owner ?? owners.preferred))
           return { kind: 'granted', grant: grantToOwner(transaction, batch, stored, asked, response) };
         return owner === undefined || record === undefined ? { kind: 'unowned' } : { kind: 'owned', owner, record };
       });
       grant = outcome.kind === 'granted' ? outcome.grant : undefined;
       if (outcome.kind === 'moved') {
-        use.owner = owners.areUsed ? null : undefined;
+        use.owner = owners.isClosed ? undefined : null;
         return outcome.states;
       }
       if (outcome.kind === 'unowned') use.owner = owners.preferred;
       if (outcome.kind !== 'owned') continue;
       use.owner = outcome.owner;
       if (asked === outcome.owner) await owners.releaseThroughStore(asked, key);
-      else if (owners.areUsed) continue;
-      else await owners.release(outcome.owner, key);
+      else if (owners.isClosed) await owners.release(outcome.owner, key);
+      else continue;
       released = outcome.record;
     }
   }
@@ -380,19 +378,14 @@ function grantToOwner(
   return { epoch, base, last };
 }
 
-/** With `isRecorded`, the latest move is stored too, so that its statement can return unused ids. */
-function moveInStore(
-  transaction: Transaction,
-  { counter, moves }: MoveBatch,
-  before: StoredCounter,
-  isRecorded: boolean,
-): CounterState[] {
+/** The latest move is stored too, so that its statement can return unused ids. */
+function moveInStore(transaction: Transaction, { counter, moves }: MoveBatch, before: StoredCounter): CounterState[] {
   const { stored, record: found } = before;
   const isLatest = found?.owner === undefined && found?.last === `${stored}`;
   const start = isLatest ? { token: found.epoch, floor: BigInt(found.base), position: stored } : counterStateAt(stored);
   const states = applyMoves(start, moves);
   const { token, floor, position } = defined(states.at(-1), 'a batch has a move');
   const record = { epoch: token, base: `${floor}`, last: `${position}`, unownedUntilMs: found?.unownedUntilMs };
-  writeCounter(transaction, counter.key, before, { stored: position, record: isRecorded ? record : undefined });
+  writeCounter(transaction, counter.key, before, { stored: position, record });
   return states;
 }

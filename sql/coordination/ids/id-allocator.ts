@@ -45,10 +45,9 @@ export class IdAllocator {
   /** These two are undefined if no other server uses the storage. */
   readonly #owners: CounterOwners | undefined;
   readonly #peers: PeerIdRanges | undefined;
-  #tables = new WeakMap<TableInfo, TableCounters>();
+  readonly #tables = new WeakMap<TableInfo, TableCounters>();
   /** The ids of the tables that have no writers on any gateway, because DDL of this server holds them. */
   readonly #drainedTableIds: number[] = [];
-  #isOrderedByDefault = false;
 
   constructor(storage: Storage, shared?: SharedCounters) {
     this.#owners = shared?.owners;
@@ -66,7 +65,6 @@ export class IdAllocator {
   }
 
   #countersOf(table: TableInfo): TableCounters {
-    this.#followUpgrade();
     let counters = this.#tables.get(table);
     if (counters !== undefined) return counters;
     const keys = counterKeys(table);
@@ -74,7 +72,7 @@ export class IdAllocator {
     const layout = column && columnLayout(column);
     const max = layout ? largestCounter(layout) : column ? fullIdSeries(column.type).max : MAX_COUNTER_VALUE;
     const cacheSize = table.options[AUTO_ID_CACHE];
-    const isWanted = cacheSize === undefined ? this.#isOrderedByDefault && layout === undefined : cacheSize === '1';
+    const isWanted = cacheSize === undefined ? layout === undefined : cacheSize === '1';
     counters = {
       autoIncrement: {
         key: keys.autoIncrement,
@@ -86,14 +84,6 @@ export class IdAllocator {
     };
     this.#tables.set(table, counters);
     return counters;
-  }
-
-  /** Ranges from before the end of a rolling upgrade must not be returned, because explicit ids no longer avoid them. */
-  #followUpgrade(): void {
-    if (this.#isOrderedByDefault || this.#owners?.areKnown !== true) return;
-    this.#isOrderedByDefault = true;
-    this.#tables = new WeakMap();
-    this.#counters.forgetAll();
   }
 
   /* ---------------------------------------------------------------- statements */
@@ -198,7 +188,6 @@ export class IdAllocator {
 
   /** Returns the unused ids to the store. */
   close(): Promise<void> {
-    this.#followUpgrade();
     return this.#counters.close();
   }
 }

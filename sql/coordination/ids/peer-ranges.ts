@@ -74,8 +74,6 @@ export class PeerIdRanges {
   async #askPeersToSkip(key: Key, id: bigint, shared: SharedCounter): Promise<void> {
     // A gateway that shuts down must not return a range that has the id.
     const counter = await this.#counters.fence(key, (await this.#peerIds()).length > 0 ? 1n : 0n);
-    // At the end of a rolling upgrade, other gateways may already use an owner for the table.
-    await this.#counters.release(key);
     const request: SkipIdsRequest = { kind: 'skip-id', key, id: `${id}` };
     const responses = await Promise.all((await this.#peerIds()).map((to) => this.#rpc.askUntilEvicted(to, request)));
     shared.foreign = responses.flatMap((ids) =>

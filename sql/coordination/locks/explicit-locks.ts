@@ -47,8 +47,6 @@ export interface LocalLocks {
 
 /** The other gateways. */
 export interface ClusterWideLocks {
-  /** Whether all of them understand the tickets of `lock-queue.ts`. */
-  readonly acceptsTickets: boolean;
   /** How long one of them may stall before it is evicted. */
   readonly maxStallMs: number;
   /** Returns the beginning of a new lock's name, which orders it among the locks of other gateways. */
@@ -65,7 +63,6 @@ export interface ClusterWideLocks {
 }
 
 export const NO_OTHER_GATEWAYS: ClusterWideLocks = {
-  acceptsTickets: true,
   maxStallMs: 0,
   newLockAge: () => '',
   publishLock: () => undefined,

@@ -36,7 +36,7 @@ export class LockQueue {
     const isFirst = (queuedTs?: bigint): boolean =>
       !read.some((id) => metadataLocks.hasRequestsAhead(id, 'read', queuedTs)) &&
       !write.some((id) => metadataLocks.hasRequestsAhead(id, 'write', queuedTs));
-    if (wait.own !== undefined || isFirst() || !others.acceptsTickets) return run();
+    if (wait.own !== undefined || isFirst()) return run();
     const deadlineMs = clock.monotonicMs() + wait.timeoutMs;
     // Cut-overs rely on the order after LOCK TABLES, so even a stalled gateway is waited for.
     const followsUnlock = metadataLocks.tableLocksOn([...read, ...write], undefined).length > 0;

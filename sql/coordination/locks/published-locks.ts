@@ -48,10 +48,6 @@ export class PublishedLocks implements ClusterWideLocks, ExplicitLockFollower {
     return this.#own !== undefined;
   }
 
-  get acceptsTickets(): boolean {
-    return this.#options.membership.features.has('lock-tickets');
-  }
-
   newLockAge(): ValueOrPromise<Ts> {
     return this.#options.storage.currentTs();
   }

@@ -16,7 +16,7 @@ import type { SchemaFollower, SettingsFollower } from '../membership/lease-follo
 import type { Membership } from '../membership/membership.ts';
 import type { SettingsSync } from './settings-sync.ts';
 
-/** How often changes without a new version, such as those of earlier releases, are polled for if there are no notices. */
+/** How often changes without a new version are polled for if there are no notices. */
 const POLL_MS = 1000;
 /** The last part of a lease is not relied on, because PD's time jumps ahead when its leader changes. */
 const LEASE_MARGIN_MS = 4000;
@@ -141,7 +141,6 @@ export class LeasedSettings implements SettingsSync, SettingsFollower {
 
   /** Commits `write` with a new version. Resolves when all gateways have loaded it, and all earlier changes. */
   async publish(write?: TransactionWriter): Promise<void> {
-    if (!this.#membership.features.has('stored-globals')) return;
     const version = await this.announce(write);
     await this.#lease.poll();
     await this.#load();
@@ -163,7 +162,7 @@ export class LeasedSettings implements SettingsSync, SettingsFollower {
   leasedAccountsVersion(): string | undefined {
     if (!capabilitiesOf(this.#storage).leasesAccounts || !this.#lease.isLeaseValid(LEASE_MARGIN_MS)) return undefined;
     const isPolled = this.#polledSchemaVersion === this.#options.schema.version;
-    return isPolled && this.#membership.features.has('leased-accounts') ? this.#polled.accountsVersion : undefined;
+    return isPolled ? this.#polled.accountsVersion : undefined;
   }
 
   async untilAccountsLoaded(): Promise<void> {

@@ -175,8 +175,6 @@ function changeColumn(draft: TableDraft, action: ddl.AlterTableAction): BuiltCol
     case 'set-vector-format': {
       const column = columnByCurrentName(draft, action.column.name);
       if (column.type.vector === undefined) throw sqlErrors.wrongFieldSpec(column.name);
-      if (!draft.context.features.has('vector-formats'))
-        throw sqlErrors.notSupportedYet('VECTOR FORMAT before the upgrade of the cluster is complete');
       draft.replace({ ...column, type: withVectorFormat(column.type, action.format) });
       return undefined;
     }

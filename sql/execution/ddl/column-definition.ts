@@ -78,12 +78,10 @@ export function buildColumn(
   const declared: ast.DataType = isLegacyVectorType(context, definition.type)
     ? { ...definition.type, name: 'longblob' }
     : definition.type;
-  if (declared.name === 'vector' && !context.features.has('vectors'))
-    throw sqlErrors.notSupportedYet('VECTOR columns before the upgrade of the cluster is complete');
   const named = columnType(name, withCollation(context, declared), { collation }, tolerate);
   const given = { ...named, collation: columnCollation(context, named.collation) };
   const plain = withNullability(definition, given, primaryKey !== undefined || autoIncrement);
-  const type = withDeclaredFormat(context, definition, withSrid(definition, plain));
+  const type = withDeclaredFormat(definition, withSrid(definition, plain));
   if (autoIncrement && type.class !== 'int' && type.class !== 'real') throw sqlErrors.wrongFieldSpec(name);
   if (generated !== undefined) checkGeneratedOptions(definition);
   const onUpdate = optionOf(definition, 'on-update-now');
@@ -297,11 +295,9 @@ function currentTimestampDefault(name: string, type: FieldType, value: ast.Funct
 }
 
 /** Throws 1063 for a VECTOR FORMAT on another type. */
-function withDeclaredFormat({ features }: DdlContext, definition: ddl.ColumnDefinition, type: FieldType): FieldType {
+function withDeclaredFormat(definition: ddl.ColumnDefinition, type: FieldType): FieldType {
   const option = optionOf(definition, 'vector-format');
-  if (option === undefined) return withVectorFormat(type, features.has('vector-formats') ? 'undecided' : undefined);
+  if (option === undefined) return withVectorFormat(type, 'undecided');
   if (type.vector === undefined) throw sqlErrors.wrongFieldSpec(definition.name.name);
-  if (!features.has('declared-vector-formats'))
-    throw sqlErrors.notSupportedYet('VECTOR FORMAT before the upgrade of the cluster is complete');
   return withVectorFormat(type, option.format);
 }

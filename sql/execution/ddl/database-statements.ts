@@ -58,8 +58,6 @@ export async function alterDatabase(context: DdlContext, node: ddl.AlterDatabase
   checkDatabaseName(name);
   if (node.tiflashReplicas !== undefined) return setColumnarReplicas(context, name, node.tiflashReplicas);
   const { placementPolicy, readOnly } = node.options;
-  if (readOnly === true && !context.features.has('read-only-databases'))
-    throw sqlErrors.notSupportedYet('READ ONLY = 1 before all servers are upgraded');
   logDatabaseChange(context);
   const chosen = placementPolicy && resolvePlacementPolicy(context, placementPolicy);
   await changeSchema(context, (schema) => {

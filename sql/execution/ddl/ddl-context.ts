@@ -9,7 +9,6 @@ import {
   type Expression,
   findCollation,
   hasEastAsianTailoring,
-  hasPinyinOrder,
   legacyCollationVariant,
   type SqlError,
   sqlErrors,
@@ -35,6 +34,10 @@ export interface DdlContext {
   readonly source: Uint8Array;
   /** The features that every member of the cluster supports. `executeDdl` reads them once for the whole statement. */
   readonly features: ActiveFeatures;
+  /** New indexes get string keys of format 1. */
+  readonly writesLegacyKeys?: boolean;
+  /** New Japanese and Chinese columns get the sort order of versions before 0.19.0. */
+  readonly hasLegacyOrders?: boolean;
   /** Whether a new FULLTEXT index has entries for stopwords. */
   readonly indexesStopwords?: boolean;
   /** Whether a new SPATIAL index has entries. */
@@ -56,11 +59,8 @@ export interface DdlContext {
 }
 
 /** Returns the variant of a collation that a new column uses. */
-export function columnCollation({ features }: DdlContext, collation: Collation): Collation {
-  const isLegacy =
-    (hasEastAsianTailoring(collation) && !features.has('east-asian-collations')) ||
-    (hasPinyinOrder(collation.name) && !features.has('pinyin-collations'));
-  return isLegacy ? legacyCollationVariant(collation) : collation;
+export function columnCollation({ hasLegacyOrders }: DdlContext, collation: Collation): Collation {
+  return hasLegacyOrders === true && hasEastAsianTailoring(collation) ? legacyCollationVariant(collation) : collation;
 }
 
 /** Returns the default collation of a database or a table. */

@@ -1,6 +1,5 @@
 /** Dispatches DDL statements. Data that a change makes unreachable is deleted later, in the background. */
 
-import { withoutFeatures } from '../../../base/index.ts';
 import type { TableInfo } from '../../../engine/index.ts';
 import { flashbackTarget, type TableName } from '../../../parser/index.ts';
 import { preSplit } from '../../schema/table/pre-split.ts';
@@ -44,13 +43,10 @@ export async function executeDdl(
   context: DdlContext,
   copier: RowCopier,
 ): Promise<StatementOutcome> {
-  const active = await context.catalog.features.read();
-  // A table must be able to hold all rows that its source has accepted.
-  const features = context.statement.replicatedStep?.writesLegacyKeys
-    ? withoutFeatures(active, 'collation-keys')
-    : active;
   const supported = {
-    features,
+    features: await context.catalog.features.read(),
+    // A table must be able to hold all rows that its source has accepted.
+    writesLegacyKeys: context.statement.replicatedStep?.writesLegacyKeys === true,
     indexesStopwords: context.statement.variable('innodb_ft_enable_stopword').value === 0,
     hasSpatialEntries: true,
   };

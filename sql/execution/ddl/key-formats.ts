@@ -3,7 +3,6 @@
  * version that wrote it, until ALTER TABLE … FORCE or another change copies its rows.
  */
 
-import { withoutFeatures } from '../../../base/index.ts';
 import {
   type ColumnInfo,
   dependsOnKeyFormat,
@@ -25,12 +24,12 @@ import { needsTableCopy } from './stored-form.ts';
 /** A resumed job must go on in the key format with which it began. */
 export function inKeyFormatOfJob(context: DdlContext, resumed: DdlJob | undefined): DdlContext {
   if (resumed === undefined || resumed.work?.keyFormat === STRING_KEY_FORMAT) return context;
-  return { ...context, features: withoutFeatures(context.features, 'collation-keys', 'east-asian-collations') };
+  return { ...context, writesLegacyKeys: true, hasLegacyOrders: true };
 }
 
 /** Returns the definition of a table whose keys are all still to be written. */
 export function withNewestKeys(context: DdlContext, table: TableInfo): TableInfo {
-  if (!context.features.has('collation-keys')) return withLegacyKeysIn(table, () => true);
+  if (context.writesLegacyKeys === true) return withLegacyKeysIn(table, () => true);
   return withCurrentPartitioning(withLegacyKeysIn(table, () => false));
 }
 
@@ -41,10 +40,9 @@ export function withAlteredKeys(
   drafted: TableInfo,
   actions: readonly ddl.AlterTableAction[],
 ): TableInfo {
-  const isActive = context.features.has('collation-keys');
+  const isActive = context.writesLegacyKeys !== true;
   const rebuilds = actions.some(asksForRebuild);
-  const after =
-    rebuilds && context.features.has('east-asian-collations') ? withCurrentOrders(context, drafted) : drafted;
+  const after = rebuilds && context.hasLegacyOrders !== true ? withCurrentOrders(context, drafted) : drafted;
   if (isActive && (rebuilds || needsTableCopy(before, after))) return withNewestKeys(context, after);
   // Equal values may be in different partitions, and only the writers of a legacy index look for duplicates there.
   const isScattered = after.partitioning !== undefined && partitionFunction(after).hasLegacyKeys;

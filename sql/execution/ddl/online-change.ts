@@ -24,8 +24,7 @@ import { needsTableCopy } from './stored-form.ts';
 export async function prepareOnlineChange(context: DdlContext, change: TableChange): Promise<OnlineChange | undefined> {
   const { catalog, job } = context;
   const { before, after } = change;
-  const isPartitioned = before.partitioning !== undefined || after.partitioning !== undefined;
-  if (job === undefined || (isPartitioned && !context.features.has('global-indexes'))) return undefined;
+  if (job === undefined) return undefined;
   const underWay = job.job?.work;
   const kind = underWay?.kind ?? onlineChangeKind(context, change);
   if (kind === undefined) return undefined;
@@ -41,7 +40,6 @@ export async function prepareOnlineChange(context: DdlContext, change: TableChan
 function onlineChangeKind(context: DdlContext, { before, after }: TableChange): JobWork['kind'] | undefined {
   const addsIndexes = addedIndexes(before, after).length > 0;
   const isReferring = newForeignKeys(after, before).length > 0;
-  if (isReferring && !context.features.has('online-foreign-keys')) return undefined;
   if (isReferring ? changesKeysOnly(before, after) : changesIndexesOnly(before, after)) {
     // Other gateways keep reading a dropped index until they load the new schema, so it cannot be dropped in the same
     // step. An index without entries is never read.

@@ -178,8 +178,8 @@ export class OnlineJob {
   }
 }
 
-export function newJobWork({ features }: DdlContext, kind: JobWork['kind'], before: TableInfo): JobWork {
-  const keyFormat = features.has('collation-keys') ? STRING_KEY_FORMAT : undefined;
+export function newJobWork({ writesLegacyKeys }: DdlContext, kind: JobWork['kind'], before: TableInfo): JobWork {
+  const keyFormat = writesLegacyKeys === true ? undefined : STRING_KEY_FORMAT;
   return { kind, before: JSON.parse(encodeTable(before).toString()) as unknown, keyFormat };
 }
 

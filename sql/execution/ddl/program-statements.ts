@@ -9,7 +9,6 @@ import {
   type TableInfo,
 } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
-import { treeNodes } from '../../../parser/index.ts';
 import { isTemporaryTable } from '../../metadata/temporary-ids.ts';
 import { declaredType } from '../../planning/binder/bind-stored-call.ts';
 import type { SchemaEdit } from '../../schema/catalog/catalog.ts';
@@ -92,7 +91,6 @@ export async function createProgram(context: DdlContext, node: ast.CreateProgram
     context.job?.setBinlogRewrite({ statements: [] });
     return;
   }
-  checkBodyForGateways(context, node);
   checkBodyForReplicas(context);
   if (event !== undefined) logEventDefinition(context, event, definer);
   else logRoutineOrTrigger(context);
@@ -123,15 +121,6 @@ export async function createProgram(context: DdlContext, node: ast.CreateProgram
     schema.putProgram(current, program);
     if (definition.kind === 'trigger') orderTriggers(schema, current, program, definition.order);
   });
-}
-
-/** Throws 1235 if a gateway of an earlier version could not parse the body. */
-function checkBodyForGateways({ features }: DdlContext, node: ast.CreateProgram | ast.AlterProgram): void {
-  if (features.has('returning-in-programs')) return;
-  const isWrite = ({ kind }: { readonly kind?: unknown }): boolean =>
-    kind === 'insert' || kind === 'update' || kind === 'delete';
-  if ([...treeNodes(node)].some((each) => isWrite(each) && 'returning' in each))
-    throw sqlErrors.notSupportedYet('RETURNING in a stored program before all servers are upgraded');
 }
 
 function commentOf(definition: ast.ProgramDefinition): string {
@@ -234,7 +223,6 @@ export function dropTriggersOf(schema: SchemaEdit, table: TableInfo): void {
 export async function alterProgram(context: DdlContext, node: ast.AlterProgram): Promise<void> {
   const { database, name } = qualify(context, node.name);
   const { changes, type: kind } = node;
-  checkBodyForGateways(context, node);
   checkBodyForReplicas(context);
   await changeSchema(context, (schema) => {
     const { info } = writableDatabase(schema, context, database);

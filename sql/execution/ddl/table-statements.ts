@@ -300,18 +300,13 @@ export async function renameTables(
         throw sqlErrors.trgInWrongSchema();
       }
       schema.dropTable(source.info, table);
-      const keepsCounters = context.catalog.features.has('fixed-counter-keys');
-      const counterHome = keepsCounters ? { tableId: table.id, databaseId: counterDatabaseId(table) } : undefined;
+      const counterHome = { tableId: table.id, databaseId: counterDatabaseId(table) };
       const renamed = { ...renamedTable(table, to.name), databaseId: target.info.id, counterHome };
       validateDefinition(context, renamed, table);
       checkConstraintNames(schema, to.database, renamed, table);
       checkDanglingReferences(schema, to.database, renamed);
       schema.putTable(target.info, renamed);
       renameReferences(schema, from, to);
-      // During a rolling upgrade, gateways of earlier versions look for a table's counters in its present database.
-      if (counterDatabaseId(renamed) === counterDatabaseId(table)) continue;
-      const { ids } = context.catalog;
-      await ids.set(schema, renamed, await ids.finalValues(schema.snapshot.tableById(table.id) ?? table));
     }
   });
 }

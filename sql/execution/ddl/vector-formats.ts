@@ -6,7 +6,6 @@
 
 import type { ValueOrPromise } from '../../../base/index.ts';
 import {
-  isVector,
   notePackedFloats,
   type TableInfo,
   type VectorFormat,
@@ -55,13 +54,6 @@ export async function writeAndStoreVectorFormats<T>(
     }
   }
   return result;
-}
-
-/** Hides the formats from SHOW CREATE TABLE while some server of the cluster could not read them back. */
-export async function withShownFormats({ features }: Catalog, table: TableInfo): Promise<TableInfo> {
-  if (!table.columns.some(isVector) || (await features.isActive('declared-vector-formats'))) return table;
-  const columns = table.columns.map((column) => ({ ...column, type: withVectorFormat(column.type, 'undecided') }));
-  return { ...table, columns };
 }
 
 type DecidedFormats = ReadonlyMap<VectorInfo, VectorFormat>;

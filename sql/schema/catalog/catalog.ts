@@ -578,8 +578,7 @@ export class Catalog implements CoordinatedCatalog {
       transaction.put(schemaVersionKey, encodeCounter(BigInt(version)));
       transaction.put(nextGlobalIdKey, encodeCounter(schema.nextId));
       if (this.#keepsHistory) {
-        const hints = this.features.has('schema-load-hints') ? loadHintsOf(schema) : undefined;
-        putDiff(transaction, { version, jobId, hints }, schema.touched);
+        putDiff(transaction, { version, jobId, hints: loadHintsOf(schema) }, schema.touched);
         this.history.putCommitTimestamps(transaction);
         await pruneOldVersions(transaction, version);
       }

@@ -33,10 +33,7 @@ export interface JobWork {
   readonly keyFormat?: number | undefined;
 }
 
-/**
- * Describes the updates that give a replica's rows their values after an ALTER TABLE. It needs the feature
- * `logged-row-updates`, because an older binlog node would write inserts.
- */
+/** Describes the updates that give a replica's rows their values after an ALTER TABLE. */
 export interface LoggedUpdates {
   /** The ids of the columns that are NULL before the updates, and of those that have their type's implicit default. */
   readonly nullColumns: readonly number[];

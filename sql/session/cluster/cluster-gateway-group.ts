@@ -155,7 +155,6 @@ export class ClusterGatewayGroup implements GatewayGroup, HttpPeers {
   }
 
   async otherMetadataLocks(): Promise<readonly MetadataLockReport[]> {
-    if (!this.#cluster.membership.features.has('metadata-lock-reports')) return [];
     const lists = await this.#broadcast<readonly MetadataLockReport[]>({ kind: 'metadata-locks' }, false);
     return lists.flatMap(([, list]) => list);
   }

@@ -31,16 +31,13 @@ async function compact(
   session: SessionWith<'cluster'>,
   ranges: readonly KeyRange[],
 ): Promise<readonly MaintenanceMessage[]> {
-  const { cluster, sharedPlanner } = session.server;
-  const unsupported = (what: string): readonly MaintenanceMessage[] => {
-    const { errno, message } = sqlErrors.notSupportedYet(`compaction by OPTIMIZE TABLE ${what}`);
+  const { cluster } = session.server;
+  if (cluster !== undefined && !capabilitiesOf(cluster).compactsOnRequest) {
+    const { errno, message } = sqlErrors.notSupportedYet('compaction by OPTIMIZE TABLE on TiKV');
     session.state.warn({ level: 'Warning', errno, message: `${message}; only the statistics were updated` });
     return [];
-  };
-  if (cluster !== undefined && !capabilitiesOf(cluster).compactsOnRequest) return unsupported('on TiKV');
+  }
   if (cluster?.compact === undefined) return [];
-  if (sharedPlanner.catalog.isShared && !sharedPlanner.catalog.features.has('manual-compaction'))
-    return unsupported('before the upgrade of the cluster is finished');
   const failures = await cluster
     .compact(ranges, () => session.checkKilled())
     .catch((error: unknown) => Promise.reject(sqlErrorOfPd(error)));

@@ -26,12 +26,7 @@ import {
 } from '../replication/channels/channel-records.ts';
 import { gtidsOf } from '../replication/channels/channel-status.ts';
 import { deleteSegments, discardRelayLog } from '../replication/channels/relay-records.ts';
-import {
-  type FilterRules,
-  isSameFilter,
-  SELECTION_RULE,
-  withRules,
-} from '../replication/channels/replication-filter.ts';
+import { type FilterRules, isSameFilter, withRules } from '../replication/channels/replication-filter.ts';
 import { DEFAULT_SOURCE, withOptions } from '../replication/channels/source-settings.ts';
 import { MAX_CHANNEL_NAME_CHARACTERS, MAX_CHANNELS } from '../replication/limits.ts';
 import type { Session, SessionWith } from '../state/session.ts';
@@ -155,7 +150,7 @@ async function globalFilter(transaction: Transaction): Promise<FilterRules> {
 
 /** Without FOR CHANNEL, the rules apply to all channels, including later ones. */
 async function changeFilter(
-  { server: { storage, sharedPlanner } }: Session,
+  { server: { storage } }: Session,
   command: Command<'change-filter'>,
   selected: readonly StoredChannel[],
   isGlobal: boolean,
@@ -163,12 +158,6 @@ async function changeFilter(
   const running = selected.find(({ channel }) => channel.applies);
   if (running !== undefined) throw sqlErrors.replicaApplierMustStop(running.channel.name);
   if (!isGlobal && selected.length === 0) throw sqlErrors.badSlave();
-  if (
-    command.rules.some(({ name }) => name === SELECTION_RULE) &&
-    !(await sharedPlanner.catalog.features.isActive('replication-selections'))
-  ) {
-    throw sqlErrors.notSupportedYet(`${SELECTION_RULE} before the upgrade is finished`);
-  }
   if (isGlobal) {
     await inTransaction(storage, async (transaction) => {
       transaction.put(globalFilterKey, encodeRecord(withRules(await globalFilter(transaction), command)));

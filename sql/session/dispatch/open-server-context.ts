@@ -231,7 +231,7 @@ export async function openServerContext(
     backups: options.backups,
     clientTls: options.clientTls,
     files: serverFilesOf(options),
-    gtidClaims: new GtidClaims(storage, coordination.features, binlog),
+    gtidClaims: new GtidClaims(storage, binlog),
     openDecoder: options.openDecoder,
     replicas,
     announcedVersion,

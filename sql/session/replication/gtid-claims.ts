@@ -4,22 +4,14 @@
  * whose size follows the number of gaps, like that of gtid_executed.
  */
 
-import {
-  type ActiveFeatures,
-  defined,
-  type Key,
-  keyOf,
-  LruCache,
-  prefixRange,
-  reportIfBug,
-} from '../../../base/index.ts';
+import { defined, type Key, keyOf, prefixRange, reportIfBug } from '../../../base/index.ts';
 import { GtidSet, parseGtid } from '../../../engine/index.ts';
 import type { Reader, Storage, Transaction } from '../../../tikv-lite/index.ts';
 import { inTransaction } from '../../metadata/metadata-transaction.ts';
 import { scanAll } from '../../metadata/range-scans.ts';
 import { binlogStartKey } from '../../schema/catalog/binlog-records.ts';
 import type { BinaryLog } from '../../statement/binary-log.ts';
-import { GTID_CLAIMS_PER_FOLD, MAX_RECENT_GTIDS } from './limits.ts';
+import { GTID_CLAIMS_PER_FOLD } from './limits.ts';
 
 const CLAIM_PREFIX = 'mshoal:gtid:claim:';
 const FOLDED_KEY = keyOf('mshoal:gtid:folded');
@@ -41,23 +33,18 @@ async function readClaims(reader: Reader): Promise<{ readonly keys: readonly Key
 
 export class GtidClaims {
   readonly #storage: Storage;
-  readonly #features: ActiveFeatures;
   readonly #binlog: BinaryLog | undefined;
-  /** During a rolling upgrade nothing is stored, because a RESET MASTER of an earlier release would not clear it. */
-  readonly #unstored = new LruCache<string, true>(MAX_RECENT_GTIDS);
   /** The start record of the binlog whose status was last read. A RESET MASTER on any gateway changes it. */
   #binlogStart: string | undefined;
   #claimCount = 0;
 
-  constructor(storage: Storage, features: ActiveFeatures, binlog: BinaryLog | undefined) {
+  constructor(storage: Storage, binlog: BinaryLog | undefined) {
     this.#storage = storage;
-    this.#features = features;
     this.#binlog = binlog;
   }
 
   async isExecuted(gtid: string): Promise<boolean> {
     const { source, number } = defined(parseGtid(gtid), 'the GTID is well-formed');
-    if (this.#unstored.entries.has(gtid)) return true;
     const values = await this.#storage
       .snapshot(await this.#storage.currentTs())
       .batchGet([claimKey(gtid), FOLDED_KEY, binlogStartKey]);
@@ -72,7 +59,6 @@ export class GtidClaims {
 
   /** Adds the claim to a pessimistic transaction. Returns false if another one has committed the GTID. */
   async claim(transaction: Transaction, gtid: string, waitTimeoutMs: number): Promise<boolean> {
-    if (!this.#features.has('claimed-gtids')) return true;
     const forUpdateTs = await this.#storage.currentTs();
     await transaction.lockKeys([claimKey(gtid)], { forUpdateTs, waitTimeoutMs, returnValues: true });
     if (await this.isExecuted(gtid)) return false;
@@ -82,7 +68,6 @@ export class GtidClaims {
 
   /** Call it after a GTID has been committed. It stores the claim unless the transaction has done so. */
   async noteExecuted(gtid: string, { isClaimed }: { readonly isClaimed: boolean }): Promise<void> {
-    if (!this.#features.has('claimed-gtids')) return this.#unstored.set(gtid, true);
     // A failure must not fail the committed statement. The binlog has the GTID too, and the next fold takes more keys.
     if (!isClaimed)
       await inTransaction(this.#storage, (transaction) => transaction.put(claimKey(gtid), Buffer.from(gtid))).catch(
@@ -93,11 +78,10 @@ export class GtidClaims {
 
   async all(): Promise<GtidSet> {
     const { all } = await readClaims(this.#storage.snapshot(await this.#storage.currentTs()));
-    return all.union(gtidSetOf([...this.#unstored.entries.keys()]));
+    return all;
   }
 
   clear(): Promise<void> {
-    this.#unstored.clear();
     return this.#fold(() => GtidSet.empty);
   }
 

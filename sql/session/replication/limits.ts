@@ -22,5 +22,3 @@ export const MAX_PEM_BYTES = 4 << 20;
 
 /** A server folds the keys of claimed GTIDs into one set after its first claim, and then after every so many. */
 export const GTID_CLAIMS_PER_FOLD = 256;
-/** The number of explicit GTIDs that a server remembers during a rolling upgrade. Older ones are in the binlog. */
-export const MAX_RECENT_GTIDS = 4096;

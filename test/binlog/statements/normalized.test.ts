@@ -170,13 +170,6 @@ test('a foreign key that was validated online is logged with foreign key checks 
   await server.log(['DROP TABLE large']);
 });
 
-test('a table is emptied and filled again until every node can log updates', async (t) => {
-  const old = await openLoggedServer({ featureVersion: FEATURES['logged-row-updates'] - 1 });
-  t.after(() => old.close());
-  await old.log(['CREATE DATABASE d', 'CREATE TABLE d.t (id INT PRIMARY KEY) SELECT 1 id']);
-  assert.match(eventLines(await old.log(['ALTER TABLE d.t ADD r DOUBLE DEFAULT (RAND())'])).join(), /TRUNCATE/);
-});
-
 test('the binlog keeps its old event format until every node supports the new one', async () => {
   await useFormat(eventFormatAt(FEATURES['normalized-statements']) - 1);
   const statement = 'ALTER TABLE t ADD r DOUBLE DEFAULT (RAND()), LOCK=SHARED';

@@ -2,14 +2,14 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { BASELINE_FEATURE_VERSION, featuresAt, NEWEST_FEATURE_VERSION, realEnv } from '../../../base/index.ts';
+import { realEnv } from '../../../base/index.ts';
 import { callOnce, GrpcServer, nodepb } from '../../../base/rpc/index.ts';
 import { addAdmissionService } from '../../../cli/node/admission.ts';
 import type { PlacementDriver } from '../../../pd/index.ts';
 
-test('a node cannot join with the address of another node, during an upgrade, or if the cluster runs on TiKV', async (context) => {
+test('a node cannot join with the address of another node, or if the cluster runs on TiKV', async (context) => {
   const stores: object[] = [{ state: 'up' }];
-  const driver = { isBootstrapped: true, getAllStores: () => stores, features: featuresAt(BASELINE_FEATURE_VERSION) };
+  const driver = { isBootstrapped: true, getAllStores: () => stores };
   const server = new GrpcServer();
   context.after(() => server.close());
   server.add(nodepb.NodeDefinition, { identify: () => ({ token: 'right', waitsFor: '' }) });
@@ -19,8 +19,6 @@ test('a node cannot join with the address of another node, during an upgrade, or
     callOnce({ ...realEnv, address }, nodepb.AdmissionDefinition, (pd) =>
       pd.admit({ address, token }, { timeoutMs: 10_000 }),
     );
-  await assert.rejects(admit('right'), /not finished its upgrade/);
-  driver.features = featuresAt(NEWEST_FEATURE_VERSION);
   await admit('right');
   await assert.rejects(admit('wrong'), /another node responds there/);
   stores[0] = { state: 'up', tikvBuild: 'abc' };

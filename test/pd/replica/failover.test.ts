@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { NEWEST_FEATURE_VERSION, type Timers } from '../../../base/index.ts';
+import type { Timers } from '../../../base/index.ts';
 import type { MemberHealthReport } from '../../../pd/replica/member-health.ts';
 import { openMember } from '../../../pd/replica/open-member.ts';
 import { Replica } from '../../../pd/replica/replica.ts';
@@ -91,19 +91,15 @@ test('a PD member that lacks entries which it has acknowledged names the remedy'
   assert.match(replicas[0]?.failure?.message ?? '', /is an old copy.*--join and an empty directory/);
 });
 
-test("the PD leader's lease follows the election timeout once all members support that", async () => {
-  for (const version of [29, NEWEST_FEATURE_VERSION]) {
-    const { world, network, leading, failOver } = await start(1, { electionTimeoutMs: 5000, stallGraceMs: () => 0 });
-    const leader = leading()!;
-    await world.settle(leader.write({ put: { 'state/featureVersion': String(version) } }));
-    await world.run(1000);
-    network.latencyMs = 1000;
-    const hasLapsed = await world.run(20_000, () => !leader.isServingLeader);
-    assert.equal(hasLapsed, version === 29);
-    network.latencyMs = 2;
-    await world.run(5000);
-    await failOver();
-  }
+test("the PD leader's lease follows the election timeout", async () => {
+  const { world, network, leading, failOver } = await start(1, { electionTimeoutMs: 5000, stallGraceMs: () => 0 });
+  const leader = leading()!;
+  await world.run(1000);
+  network.latencyMs = 1000;
+  assert.equal(await world.run(20_000, () => !leader.isServingLeader), false);
+  network.latencyMs = 2;
+  await world.run(5000);
+  await failOver();
 });
 
 test('a PD leader that runs only briefly every four seconds hands over', async () => {

@@ -12,7 +12,6 @@ import {
   type Key,
   keyOf,
   MIN_KEY,
-  NEWEST_FEATURE_VERSION,
   NO_TS,
   reportIfBug,
   SeededRandom,
@@ -162,7 +161,6 @@ class TransactionsRun {
   async run(): Promise<void> {
     const { cluster } = this;
     await cluster.start();
-    if (cluster.nodes.length > 0) await this.#activateFeatures();
     if (this.#plan.seed % 2 === 1 || this.#hangsDisks) this.#feed = new FeedProcess(cluster, NO_TS);
     for (const client of this.#clients) client.boot();
     this.#look();
@@ -216,19 +214,6 @@ class TransactionsRun {
     for (const { region } of driver?.scanRegions({ start: MIN_KEY }, 0) ?? []) {
       const operator = { kind: 'transfer-leader', regionId: region.regionId, storeId } as const;
       if (driver !== undefined) localPdClient(driver).ask({ kind: 'add-operator', operator }).catch(reportIfBug);
-    }
-  }
-
-  /** A SQL layer would do this. Nodes read their followers only afterwards. */
-  async #activateFeatures(): Promise<void> {
-    const { cluster } = this;
-    const untilMs = cluster.nowMs + SET_UP_LIMIT_MS;
-    while (cluster.pd.driver?.features.has('local-reads') !== true) {
-      check(cluster.nowMs < untilMs, () => 'PD does not activate the newest features');
-      const { driver } = cluster.pd;
-      if (driver !== undefined)
-        localPdClient(driver).ask({ kind: 'activate-features', version: NEWEST_FEATURE_VERSION }).catch(reportIfBug);
-      await cluster.run(100);
     }
   }
 

@@ -2,9 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { FEATURES, keyOf, prefixRange, SeededRandom, type Ts } from '../../../base/index.ts';
-import { encodeGateway, gatewayKey } from '../../../sql/coordination/membership/gateway-records.ts';
-import { changeKeys } from '../../../sql/metadata/metadata-transaction.ts';
+import { keyOf, prefixRange, SeededRandom } from '../../../base/index.ts';
 import { scanAll } from '../../../sql/metadata/range-scans.ts';
 import { DiscardedRanges } from '../../../sql/schema/catalog/discarded-ranges.ts';
 import { GlobalIndexWorkload, KEY_LAYOUTS } from '../../support/global-index-workload.ts';
@@ -136,22 +134,6 @@ test('a locking read through a global index waits for a row that is moving to an
       await second.query('COMMIT');
     }
   }
-});
-
-test('GLOBAL creates a local index with a warning until all gateways are upgraded, and that index stays local', async () => {
-  await using gateways = await open(['CREATE TABLE d.t (p INT, v INT) PARTITION BY HASH (p) PARTITIONS 2']);
-  const { a, first, world } = gateways;
-  const lease = { registeredTs: 1n as Ts, leaseUntil: (2n ** 62n) as Ts, schemaVersion: 1000, acknowledged: [] };
-  const featureVersion = FEATURES['global-indexes'] - 1;
-  const old = encodeGateway({ gatewayId: 'old', serverId: 99, address: 'old:4000', ...lease, featureVersion });
-  await world.settle(changeKeys(a.storage, [{ key: gatewayKey('old'), value: old }]));
-  await assert.rejects(first.query('ALTER TABLE d.t ADD UNIQUE (v) GLOBAL'), { errno: 1503 });
-  await first.query('CREATE TABLE d.u (p INT, v INT, KEY (v) GLOBAL) PARTITION BY HASH (p) PARTITIONS 2');
-  assert.match(String(await first.query('SHOW WARNINGS')), /not all servers are upgraded/);
-  await world.settle(changeKeys(a.storage, [{ key: gatewayKey('old'), value: undefined }]));
-  await first.query('ALTER TABLE d.u ADD UNIQUE w (v) GLOBAL');
-  const scopes = "SELECT key_name, is_global FROM information_schema.tidb_indexes WHERE table_name = 'u' ORDER BY 1";
-  assert.equal(String(await first.query(scopes)), 'v,0,w,1');
 });
 
 for (const isTikvOnly of [false, true]) {

@@ -2,10 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { FEATURES, type Ts } from '../../../base/index.ts';
-import { encodeGateway, gatewayKey } from '../../../sql/coordination/membership/gateway-records.ts';
 import { CapturingWriter } from '../../../sql/index.ts';
-import { changeKeys } from '../../../sql/metadata/metadata-transaction.ts';
 import { SqlHarness } from '../support/sql-harness.ts';
 import { openTwoGateways } from './two-gateways.ts';
 
@@ -41,21 +38,4 @@ test('a statement whose commit finds a duplicate key sends neither columns nor r
   const writer = new CapturingWriter();
   await assert.rejects(sql.run('INSERT INTO d.t VALUES (3, 0), (2, 0) RETURNING id', writer), { errno: 1062 });
   assert.deepEqual([writer.resultColumns, writer.resultRows], [[], []]);
-});
-
-test('stored programs cannot have RETURNING while a gateway of an earlier version runs', async () => {
-  const { a, world, close } = await openTwoGateways();
-  const session = a.session();
-  const event = 'EVENT d.e ON SCHEDULE EVERY 1 DAY DISABLE DO';
-  for (const sql of [...SET_UP, `CREATE ${event} DO 1`]) await session.query(sql);
-  const lease = { registeredTs: 1n as Ts, leaseUntil: (2n ** 62n) as Ts, schemaVersion: 1000, acknowledged: [] };
-  const featureVersion = FEATURES['returning-in-programs'] - 1;
-  const old = encodeGateway({ gatewayId: 'old', serverId: 99, address: 'old:4000', ...lease, featureVersion });
-  await world.settle(changeKeys(a.storage, [{ key: gatewayKey('old'), value: old }]));
-  const statements = ['CREATE PROCEDURE d.p()', `ALTER ${event}`].map((head) => `${head} DELETE FROM t RETURNING id`);
-  for (const sql of statements) await assert.rejects(session.query(sql), { errno: 1235 });
-  await session.query("CREATE PROCEDURE d.q() DO JSON_VALUE('1', '$' RETURNING SIGNED)");
-  await world.settle(changeKeys(a.storage, [{ key: gatewayKey('old'), value: undefined }]));
-  for (const sql of statements) await session.query(sql);
-  await close();
 });

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { FEATURES, keyOf, NEWEST_FEATURE_VERSION, prefixRange } from '../../../base/index.ts';
+import { keyOf, prefixRange } from '../../../base/index.ts';
 import { changeKeys } from '../../../sql/metadata/metadata-transaction.ts';
 import { scanLatest } from '../../../sql/metadata/range-scans.ts';
 import type { SqlOptions } from '../../../sql/open-sql.ts';
@@ -180,28 +180,6 @@ test('a session that has locked two tables keeps both after it truncates one', a
     await assert.rejects(right.query(`INSERT INTO d.${table} () VALUES ()`), { errno: 1205 });
   await left.query('UNLOCK TABLES');
   await close();
-});
-
-test('global variables survive the end of a rolling upgrade, and ids are in order from then on', async () => {
-  let version = FEATURES['stored-globals'] - 1;
-  const gateways = await open({ binlogVersions: async () => [{ process: 'binlog node n:1', version }] });
-  const { left, right, world } = gateways;
-  await left.query('SET GLOBAL wait_timeout = 11');
-  const c = await gateways.open('gateway-c');
-  const insertEverywhere = async (): Promise<void> => {
-    for (const session of [left, right, left]) await session.query('INSERT INTO d.t () VALUES ()');
-  };
-  await insertEverywhere();
-  assert.deepEqual(await c.session().query(TIMEOUTS), [['11', '30']]);
-  version = NEWEST_FEATURE_VERSION;
-  await world.run(6000);
-  await right.query('SET GLOBAL net_read_timeout = 12');
-  await insertEverywhere();
-  const d = await gateways.open('gateway-d');
-  for (const gateway of [gateways.a, c, d]) assert.deepEqual(await gateway.session().query(TIMEOUTS), [['11', '12']]);
-  assert.equal(String(await left.query('SELECT id FROM d.t')), '1,2,1001,2001,2002,2003');
-  for (const { layer } of [c, d]) await world.settle(layer.close());
-  await gateways.close();
 });
 
 test('a gateway does not run an event that another one has run and dropped meanwhile', async () => {

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { test } from 'node:test';
-import { defined, type Key, NEWEST_FEATURE_VERSION, type StoreId, type TableId } from '../../../base/index.ts';
+import { defined, type Key, type StoreId, type TableId } from '../../../base/index.ts';
 import { recordRange } from '../../../engine/index.ts';
 import { openClusterStorage } from '../../../tikv-lite/index.ts';
 import { regionKeyOf } from '../../../tikv-lite/raftstore/region-keys.ts';
@@ -90,7 +90,6 @@ async function measure(indexStore?: number, localReads?: 'ON' | 'OFF'): Promise<
   const isNode = localReads !== undefined;
   const stores = await Stores.open({ seed: 3, stores: isNode ? 3 : (indexStore ?? 1) });
   const { world, pd } = stores;
-  if (isNode) await world.settle(pd.ask({ kind: 'activate-features', version: NEWEST_FEATURE_VERSION }));
   const wire = new WireStores(stores);
   // Only the requests that a statement has caused are counted and delayed.
   const requests = new AsyncLocalStorage<string[]>();

@@ -2,17 +2,7 @@
  * A harness that splits one engine into arbitrary regions, so that the same rows can be read with and without pushdown.
  */
 
-import {
-  chain,
-  composeTs,
-  featuresAt,
-  type Key,
-  type KeyRange,
-  NEWEST_FEATURE_VERSION,
-  NO_TS,
-  realEnv,
-  type Ts,
-} from '../../../base/index.ts';
+import { chain, composeTs, type Key, type KeyRange, NO_TS, realEnv, type Ts } from '../../../base/index.ts';
 import { coprocessor } from '../../../base/rpc/index.ts';
 import { ClientStorage } from '../../../tikv-lite/client/client-storage.ts';
 import { LocalRouter, type RegionRouter } from '../../../tikv-lite/client/region-router.ts';
@@ -75,7 +65,7 @@ export async function openRegions(
       };
   // The regions are in this process, so they neither ingest nor scan ranges as remote ones do.
   const remote = {
-    ...shoalTraits({ kind: 'cluster', features: featuresAt(NEWEST_FEATURE_VERSION) }),
+    ...shoalTraits({ kind: 'cluster' }),
     ingests: false,
     scansRanges: false,
   };

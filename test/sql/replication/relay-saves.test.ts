@@ -2,11 +2,9 @@
 
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { defined, FEATURES, type Ts } from '../../../base/index.ts';
+import { defined } from '../../../base/index.ts';
 import { SourceDecoder } from '../../../binlog/index.ts';
 import { RelayLog } from '../../../sql/background/replica/relay-log.ts';
-import { encodeGateway, gatewayKey } from '../../../sql/coordination/membership/gateway-records.ts';
-import { changeKeys } from '../../../sql/metadata/metadata-transaction.ts';
 import { scanLatest } from '../../../sql/metadata/range-scans.ts';
 import { editChannel, withNewFencingEpoch } from '../../../sql/session/replication/channels/channel-records.ts';
 import { relayRange } from '../../../sql/session/replication/channels/relay-records.ts';
@@ -137,29 +135,4 @@ test('on TiKV, a relay log leaves the reserved disk space to the statements that
   stores.freeDiskBytes = 2 * RESERVED_DISK_BYTES;
   await world.run(3000);
   assert.equal(failures.at(-1), undefined);
-});
-
-test('nothing is saved until all gateways support relay logs', async (t) => {
-  const { world, a, b, openLog, positions, stored } = await open(t);
-  const lease = { registeredTs: 1n as Ts, leaseUntil: (2n ** 62n) as Ts, schemaVersion: 1000, acknowledged: [] };
-  const old = {
-    ...lease,
-    gatewayId: 'old',
-    serverId: 99,
-    address: 'old:4000',
-    featureVersion: FEATURES['relay-logs'] - 1,
-  };
-  await world.settle(changeKeys(a.storage, [{ key: gatewayKey('old'), value: encodeGateway(old) }]));
-  await world.run(1000);
-  const { log, progress } = await openLog(a);
-  receive(log, 10);
-  log.shift();
-  assert.equal(log.rewind(progress), false);
-  const { log: next } = await openLog(a);
-  receive(next, 10, 20);
-  await world.run(2000);
-  assert.deepEqual(await stored(), []);
-  await world.settle(changeKeys(a.storage, [{ key: gatewayKey('old'), value: undefined }]));
-  await world.run(5000);
-  assert.deepEqual(await positions((await openLog(b)).log), [10, 20]);
 });

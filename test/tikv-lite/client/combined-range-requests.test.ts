@@ -2,17 +2,16 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { defined, FEATURES, featuresAt, type StoreId, type Ts, withResolvers } from '../../../base/index.ts';
+import { defined, type StoreId, type Ts, withResolvers } from '../../../base/index.ts';
 import type { Transaction } from '../../../tikv-lite/index.ts';
 import { StoreUnreachableError } from '../../../tikv-lite/txn/kv-service.ts';
 import { bytes, key, text } from './cluster.ts';
 import { type Client, Stores } from './stores.ts';
 
 const RANGE = { start: key('c'), end: key('f') };
-const VERSION: number = FEATURES['combined-range-requests'];
 
 /** The first store leads three regions. The holder's range is in the first, and its writes are in the others. */
-async function open({ version = VERSION, moves = false } = {}) {
+async function open({ moves = false } = {}) {
   const stores = await Stores.open({ seed: 1, stores: moves ? 2 : 1 });
   const [own, other] = [stores.client(), stores.client()];
   await stores.moveLeader('a', 1);
@@ -23,7 +22,7 @@ async function open({ version = VERSION, moves = false } = {}) {
     stores.host(1 as StoreId).regions.every(({ lockCount }) => lockCount === 0),
   );
   const settle = <T>(work: () => T) => stores.world.settle((async () => await work())());
-  const options = { mode: 'pessimistic', maxMemoryBytes: 1 << 20, features: featuresAt(version) } as const;
+  const options = { mode: 'pessimistic', maxMemoryBytes: 1 << 20 } as const;
   const holder = own.storage.begin(await stores.now(own.storage), options);
   const prepare = (names: readonly string[]) =>
     settle(async () => {
@@ -145,14 +144,6 @@ test('a commit releases its range lock even if a split put the range and its wri
   await settle(() => holder.commit());
   await stores.world.run(500);
   await intrude();
-});
-
-test('with stores of an earlier version, ranges are locked and validated by separate requests', async () => {
-  const { own, holder, settle, prepare } = await open({ version: VERSION - 1 });
-  assert.equal(holder.ranges?.lockingScan(RANGE, 'shared'), undefined);
-  await prepare(['n']);
-  await settle(() => holder.commit());
-  assert.deepEqual([own.wire.calls.get('checkRanges'), own.wire.calls.get('commit')], [1, 1]);
 });
 
 test('a locking scan does not treat a range as locked if it has changed since the read timestamp', async () => {

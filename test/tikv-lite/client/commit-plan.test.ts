@@ -2,7 +2,6 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { featuresAt, NEWEST_FEATURE_VERSION } from '../../../base/index.ts';
 import { assertTransition, type CommitPhase } from '../../../tikv-lite/client/commit/commit-phases.ts';
 import { type CommitFacts, maxSmallKeys, planCommit } from '../../../tikv-lite/client/commit/commit-plan.ts';
 import { shoalTraits } from '../../../tikv-lite/client/traits/shoal-traits.ts';
@@ -12,7 +11,7 @@ const MIB = 1 << 20;
 /** A single server, a cluster and TiKV. */
 const STORES = [
   shoalTraits({ kind: 'in-process', hasShortcuts: true }),
-  shoalTraits({ kind: 'cluster', features: featuresAt(NEWEST_FEATURE_VERSION) }),
+  shoalTraits({ kind: 'cluster' }),
   tikvTraits(undefined),
 ];
 const ONE_ROW: CommitFacts = {

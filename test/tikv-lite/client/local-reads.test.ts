@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { keyOf, NEWEST_FEATURE_VERSION, type StoreId } from '../../../base/index.ts';
+import { keyOf, type StoreId } from '../../../base/index.ts';
 import type { Snapshot } from '../../../tikv-lite/client/storage.ts';
 import { LocalReplica } from '../../../tikv-lite/txn/local-replica.ts';
 import { bytes, text } from './cluster.ts';
@@ -12,7 +12,6 @@ async function openNode(keys = ['a']) {
   const { world } = stores;
   for (const key of keys.slice(1)) await stores.split(key);
   for (const [at, key] of keys.entries()) await stores.moveLeader(key, 2 + (at % 2));
-  await world.settle(stores.pd.ask({ kind: 'activate-features', version: NEWEST_FEATURE_VERSION }));
   const writer = stores.client();
   const { storage, wire } = stores.nodeClient(1 as StoreId);
   const open = async () => storage.snapshot(await stores.now(storage), { prefersLocal: true });

@@ -2,14 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import {
-  featuresAt,
-  type Key,
-  type KeyRange,
-  keyOf,
-  NEWEST_FEATURE_VERSION,
-  type TableId,
-} from '../../../base/index.ts';
+import { type Key, type KeyRange, keyOf, type TableId } from '../../../base/index.ts';
 import { encodeIntHandle, recordKey, recordRange } from '../../../engine/index.ts';
 import {
   decodeOrderRecord,
@@ -26,7 +19,7 @@ const TABLE = 7 as TableId;
 const rowKey = (id: number): Key => recordKey(TABLE, encodeIntHandle(id));
 
 /** Commits the keys in the given order to a cluster in which the tables have a region of their own. */
-async function commit(keys: readonly Key[], version = NEWEST_FEATURE_VERSION) {
+async function commit(keys: readonly Key[]) {
   const stores = await Stores.open({ seed: 1, stores: 1, isTikvOnly: true });
   await stores.split('t');
   const { world, pd } = stores;
@@ -43,7 +36,7 @@ async function commit(keys: readonly Key[], version = NEWEST_FEATURE_VERSION) {
     if (method === 'prewrite') prewrites.push(request as PrewriteRequest);
   };
   const work = async () => {
-    const options = { mode: 'optimistic', maxMemoryBytes: 1 << 20, features: featuresAt(version) } as const;
+    const options = { mode: 'optimistic', maxMemoryBytes: 1 << 20 } as const;
     const transaction = storage.begin(await storage.currentTs(), options);
     for (const [i, key] of keys.entries()) transaction.put(key, bytes('row'), 2 ** 40 + i);
     await transaction.commit();
@@ -73,8 +66,7 @@ test('the extra keys that record write order for the binlog allow one-phase comm
   }
 });
 
-test('write order for the binlog is stored in the old format if version 0.9.0 may read it or a key is very long', async () => {
-  assert.deepEqual(await commit([rowKey(2), rowKey(1)], 20), { rows: 2, pairs: 1, isOnePhase: false });
+test('write order for the binlog is stored as a pair if a key is very long', async () => {
   const long = (rowKey(1) + 'x'.repeat(3000)) as Key;
   assert.deepEqual(await commit([rowKey(2), long]), { rows: 2, pairs: 1, isOnePhase: false });
 });

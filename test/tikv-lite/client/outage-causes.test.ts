@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { BASELINE_FEATURE_VERSION, type Key, type StoreId, type Ts } from '../../../base/index.ts';
+import type { Key, StoreId, Ts } from '../../../base/index.ts';
 import { type PdClient, PdError } from '../../../pd/index.ts';
 import { type ClusterStorage, openClusterStorage } from '../../../tikv-lite/index.ts';
 import { RegionError } from '../../../tikv-lite/raftstore/region-kv.ts';
@@ -16,7 +16,6 @@ function storageOf(world: SimulatedWorld, dead?: readonly number[]): ClusterStor
     dead === undefined ? Promise.reject(new PdError('unavailable', 'refused')) : Promise.resolve(value);
   const pd = {
     getTs: answer(5n as Ts),
-    ask: answer({ activeVersion: BASELINE_FEATURE_VERSION }),
     getGcState: answer({ gcSafePoint: 0n, txnSafePoint: 0n }),
     scanRegions: answer([{ region: REGION, leader: REGION.peers[0] }]),
   } as unknown as PdClient;

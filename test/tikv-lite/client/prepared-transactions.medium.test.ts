@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { defined, NEWEST_FEATURE_VERSION, NO_TS, pause, type StoreId, type Ts } from '../../../base/index.ts';
+import { defined, NO_TS, pause, type StoreId, type Ts } from '../../../base/index.ts';
 import type { PreparedLocks, Transaction } from '../../../tikv-lite/index.ts';
 import { bytes, key, openCluster, read, text, write } from './cluster.ts';
 import { Stores } from './stores.ts';
@@ -62,10 +62,8 @@ for (const isTikvOnly of [false, true]) {
   test(`readers do not keep postponing a slow client's commit, on ${isTikvOnly ? 'TiKV' : "Shoal's stores"}`, async () => {
     const stores = await Stores.open({ seed: 1, stores: 1, isTikvOnly });
     const { world } = stores;
-    await world.settle(stores.pd.ask({ kind: 'activate-features', version: NEWEST_FEATURE_VERSION }));
     const [slow, { storage: other }] = [stores.client(), stores.client()];
     await stores.write(other, { a: 'old' });
-    await world.settle(slow.storage.features.refresh());
     const transaction = await stores.begin(slow.storage);
     transaction.put(key('a'), bytes('new'));
     const locks = await world.settle(prepare(transaction));

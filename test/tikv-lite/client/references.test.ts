@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { defined, featuresAt, NEWEST_FEATURE_VERSION, prefixRange } from '../../../base/index.ts';
+import { defined, prefixRange } from '../../../base/index.ts';
 import type { PreparedLocks, Transaction } from '../../../tikv-lite/index.ts';
 import { bytes, key } from './cluster.ts';
 import { Stores } from './stores.ts';
@@ -17,8 +17,8 @@ async function open(mode: Transaction['mode'] = 'pessimistic') {
   const settle = <T>(work: () => T) => stores.world.settle((async () => await work())());
   await stores.write(storage, { parent: 'old' });
   await stores.split('m');
-  const begin = async (version = NEWEST_FEATURE_VERSION): Promise<Transaction> =>
-    storage.begin(await storage.currentTs(), { mode, maxMemoryBytes: 1 << 20, features: featuresAt(version) });
+  const begin = async (): Promise<Transaction> =>
+    storage.begin(await storage.currentTs(), { mode, maxMemoryBytes: 1 << 20 });
   const lock = (transaction: Transaction, locked = PARENT) =>
     transaction.lockKeys([locked], { forUpdateTs: transaction.startTs, waitTimeoutMs: 0 });
   const insertChild = async (): Promise<Transaction> => {
@@ -113,9 +113,8 @@ test('locking a parent row after its deletion does not bypass the foreign key ch
   );
 });
 
-test('foreign key checks are deferred to commit for at most 4,096 parent rows, and not in a cluster with Shoal 0.9.0', async () => {
+test('foreign key checks are deferred to commit for at most 4,096 parent rows', async () => {
   const { settle, begin } = await open();
-  assert.equal((await settle(() => begin(20))).references?.acceptsParents, false);
   const { references, startTs } = await settle(begin);
   let accepted = 0;
   for (; references?.acceptsParents === true && accepted < 10_000; accepted++)

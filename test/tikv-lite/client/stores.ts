@@ -137,7 +137,7 @@ export interface Client {
 
 export type StoresOptions = Pick<ClusterOptions, 'seed' | 'stores' | 'maxProposalBytes' | 'segmentBytes'> & {
   /** The memory limits of the change feeds, and the features that they may use. */
-  readonly feeds?: Pick<RegionFeedsOptions, 'recentBytes' | 'waitingBytes' | 'features'>;
+  readonly feeds?: Pick<RegionFeedsOptions, 'recentBytes' | 'waitingBytes'>;
   /** The stores imitate TiKV's commands, and clients take them for TiKV. */
   readonly isTikvOnly?: boolean;
 };

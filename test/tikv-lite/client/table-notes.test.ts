@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { featuresAt, MIN_KEY, NEWEST_FEATURE_VERSION, type TableId } from '../../../base/index.ts';
+import { MIN_KEY, type TableId } from '../../../base/index.ts';
 import { toBufferedChange } from '../../../binlog/merge/gathered-change.ts';
 import { encodeIntHandle, recordKey } from '../../../engine/index.ts';
 import { binlogMetadataKey, encodeBinlogMetadata } from '../../../sql/schema/catalog/binlog-records.ts';
@@ -10,10 +10,9 @@ import { Stores } from './stores.ts';
 
 const ROW = recordKey(7 as TableId, encodeIntHandle(1n));
 
-for (const [condition, version, imageBytes, regions] of [
-  ['a small note', NEWEST_FEATURE_VERSION, 300, 1],
-  ['a large note', NEWEST_FEATURE_VERSION, 3000, 2],
-  ['a note during an upgrade', 26, 300, 2],
+for (const [condition, imageBytes, regions] of [
+  ['a small note', 300, 1],
+  ['a large note', 3000, 2],
 ] as const) {
   test(`a row with ${condition} commits in ${regions} of the regions, and the binlog gets the same note`, async () => {
     const stores = await Stores.open({ seed: 1, stores: 1 });
@@ -25,7 +24,7 @@ for (const [condition, version, imageBytes, regions] of [
     };
     await stores.read(storage, 't');
     const startTs = await stores.now(storage);
-    const txn = storage.begin(startTs, { mode: 'pessimistic', maxMemoryBytes: 1 << 20, features: featuresAt(version) });
+    const txn = storage.begin(startTs, { mode: 'pessimistic', maxMemoryBytes: 1 << 20 });
     const image = { kind: 'image', key: ROW, value: Buffer.alloc(imageBytes, 0xfe) } as const;
     const [key, value] = [binlogMetadataKey({ startTs, order: 5 }, image), encodeBinlogMetadata(image)];
     txn.put(key, value);

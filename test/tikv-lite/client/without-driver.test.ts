@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { BASELINE_FEATURE_VERSION, isPromise, type Key, type Ts } from '../../../base/index.ts';
+import { isPromise, type Key, type Ts } from '../../../base/index.ts';
 import { type PdClient, PdError } from '../../../pd/index.ts';
 import { RegionCache } from '../../../tikv-lite/client/region-cache.ts';
 import { openClusterStorage } from '../../../tikv-lite/index.ts';
@@ -27,7 +27,6 @@ test('getting the first timestamp retries until PD returns the GC safe point', a
   let refusals = 3;
   const pd = {
     getTs: () => 5n as Ts,
-    ask: () => Promise.resolve({ activeVersion: BASELINE_FEATURE_VERSION }),
     getGcState: () => {
       if (refusals-- > 0) return Promise.reject(new PdError('unavailable', 'not leader'));
       return Promise.resolve({ gcSafePoint: 0n as Ts, txnSafePoint: 0n as Ts });

@@ -1,15 +1,10 @@
-/**
- * Changes that a store reads from locks may come again after a new registration, which subscribers of earlier versions
- * would deliver twice. Stores therefore wait with them until the whole cluster is upgraded.
- */
+/** The change feed reads a large committed transaction from its locks, without waiting for their resolution. */
 
 import assert from 'node:assert/strict';
-import { type TestContext, test } from 'node:test';
+import { test } from 'node:test';
 import {
-  featuresAt,
   type Key,
   keyOf,
-  NEWEST_FEATURE_VERSION,
   NO_TS,
   pause,
   SeededRandom,
@@ -17,7 +12,6 @@ import {
   type Ts,
   withResolvers,
 } from '../../../base/index.ts';
-import { SubscribedRange } from '../../../tikv-lite/feed/subscribed-range.ts';
 import type { ChangeFeed, FeedSubscription } from '../../../tikv-lite/index.ts';
 import { bytes } from '../client/cluster.ts';
 import { Stores } from '../client/stores.ts';
@@ -27,9 +21,8 @@ import { Folding } from './folding.ts';
 const KEYS = Array.from({ length: 600 }, (_, i) => keyOf(`row${1000 + i}`));
 
 /** Commits the primary key of a large transaction. Its other locks stay until `resolveLocks` is called. */
-async function commitWithDelayedCleanup(version: number, subscribe: (feed: ChangeFeed) => FeedSubscription) {
-  const feeds = { features: featuresAt(version) };
-  const stores = await Stores.open({ seed: 3, stores: 1, segmentBytes: 32 << 20, feeds });
+async function commitWithDelayedCleanup(subscribe: (feed: ChangeFeed) => FeedSubscription) {
+  const stores = await Stores.open({ seed: 3, stores: 1, segmentBytes: 32 << 20 });
   const { storage } = stores.client();
   const settle = <T>(work: T | Promise<T>): Promise<T> => stores.world.settle(Promise.resolve(work));
   const wait = (): Promise<void> => settle(pause(stores.world.machine('test').timers, 5000));
@@ -54,61 +47,16 @@ async function commitWithDelayedCleanup(version: number, subscribe: (feed: Chang
     cleanupMayRun.resolve();
     await settle(subscription.waitForResolvedTs(await stores.now(storage)));
   };
-  return { stores, wait, resolveLocks };
+  return { resolveLocks };
 }
 
-for (const [version, early] of [
-  [26, 1],
-  [NEWEST_FEATURE_VERSION, KEYS.length],
-] as const) {
-  test(`at feature version ${version}, ${early} of the changes precede the resolution of their locks`, async () => {
-    let folding: Folding | undefined;
-    const { resolveLocks } = await commitWithDelayedCleanup(version, (feed) => {
-      folding = new Folding(feed);
-      return folding.subscription;
-    });
-    assert.equal(folding?.told.length, early);
-    await resolveLocks();
-    assert.equal(folding?.told.length, KEYS.length);
+test('the changes of a large transaction precede the resolution of its locks, and are not repeated', async () => {
+  let folding: Folding | undefined;
+  const { resolveLocks } = await commitWithDelayedCleanup((feed) => {
+    folding = new Folding(feed);
+    return folding.subscription;
   });
-}
-
-/** Returns how often rows are delivered to a subscriber of 0.15 or earlier, whose region splits before the locks are resolved. */
-async function deliveriesToOldSubscriber(t: TestContext, version: number): Promise<number> {
-  // Those releases end their deduplication with the initial scan.
-  const { initialized } = SubscribedRange.prototype;
-  t.mock.method(SubscribedRange.prototype, 'initialized', function (this: SubscribedRange) {
-    initialized.call(this);
-    this.delivered.index = undefined;
-  });
-  let count = 0;
-  // The subscriber is busy with the first changes from the locks until the region has split.
-  const hasSplit = withResolvers<void>();
-  const { stores, wait, resolveLocks } = await commitWithDelayedCleanup(version, (feed) =>
-    feed.subscribe({
-      ranges: [{ start: keyOf('row'), end: keyOf('row~') }],
-      after: NO_TS,
-      listener: {
-        changes: (changes) => {
-          count += changes.length;
-          return count > 1 ? hasSplit.promise : undefined;
-        },
-        resolved: () => undefined,
-      },
-      failed: assert.ifError,
-    }),
-  );
-  await stores.split('row1590');
-  hasSplit.resolve();
-  await wait();
+  assert.equal(folding?.told.length, KEYS.length);
   await resolveLocks();
-  return count;
-}
-
-test('a subscriber of an earlier version gets each row once while the upgrade is not finished', async (t) => {
-  assert.equal(await deliveriesToOldSubscriber(t, 25), KEYS.length);
-});
-
-test('without the feature gate, that subscriber would get rows twice', async (t) => {
-  assert.ok((await deliveriesToOldSubscriber(t, NEWEST_FEATURE_VERSION)) > KEYS.length);
+  assert.equal(folding?.told.length, KEYS.length);
 });

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { keyOf, NEWEST_FEATURE_VERSION, SeededRandom, type StoreId } from '../../../base/index.ts';
+import { keyOf, SeededRandom, type StoreId } from '../../../base/index.ts';
 import { readRecordedSafePoint } from '../../../tikv-lite/client/recorded-safe-point.ts';
 import { MAX_UNBATCHED_REGIONS } from '../../../tikv-lite/feed/limits.ts';
 import { regionKeyOf } from '../../../tikv-lite/raftstore/region-keys.ts';
@@ -21,7 +21,6 @@ function awakeReplicas({ cluster }: Stores): number {
 async function idleStores(regions: number): Promise<Stores> {
   const stores = await Stores.open({ seed: 7, stores: 3 });
   const { cluster, world } = stores;
-  await world.settle(stores.pd.ask({ kind: 'activate-features', version: NEWEST_FEATURE_VERSION }));
   const leader = await stores.leaderAt('row');
   const keys = Array.from({ length: regions - 1 }, (_, i) => regionKeyOf(keyOf(`row${1000 + i}`)));
   await world.settle(leader.admin.split(keys.map((splitKey) => ({ splitKey, ...cluster.splitIds(leader.region) }))));

@@ -4,15 +4,7 @@
  */
 
 import assert from 'node:assert/strict';
-import {
-  type ActiveFeatures,
-  defined,
-  type Key,
-  type KeyRange,
-  type PeerId,
-  type RegionId,
-  type StoreId,
-} from '../../../base/index.ts';
+import { defined, type Key, type KeyRange, type PeerId, type RegionId, type StoreId } from '../../../base/index.ts';
 import type { PeerDescriptor, Region } from '../../../pd/index.ts';
 import {
   openStore,
@@ -40,7 +32,6 @@ export interface ClusterOptions {
   readonly observers?: (storeId: StoreId) => readonly RegionObserver[];
   readonly failureDetector?: (storeId: StoreId) => StoreTransport['failureDetector'];
   readonly maxProposalBytes?: number | undefined;
-  readonly features?: ActiveFeatures | undefined;
   /** Default: so small that logs are truncated all the time. */
   readonly segmentBytes?: number | undefined;
 }
@@ -84,7 +75,6 @@ export class StoreNode {
       directory: DIRECTORY,
       segmentBytes: cluster.options.segmentBytes ?? 1 << 18,
       cacheBytes: 0,
-      features: cluster.options.features,
       maxProposalBytes: cluster.options.maxProposalBytes,
       openEngine: () => Promise.resolve(this.engine.open()),
       openLog: async (options) => (this.#log = await openRaftLog(options)),

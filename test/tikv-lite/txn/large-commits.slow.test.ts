@@ -325,9 +325,9 @@ test('a store that is closed during a cleanup keeps all of it', async () => {
 
 test('a large commit waits for a range lock that was taken before its prewrite', async () => {
   const host = await Host.withRows();
-  const txn = await host.update({ features: host.store.features });
+  const txn = await host.update();
   txn.put(keyOf('row!'), Buffer.from(NEW));
-  const reader = await host.begin({ features: host.store.features });
+  const reader = await host.begin();
   const gap = { range: { start: keyOf('row'), end: FIRST }, mode: 'gap' } as const;
   const { startTs } = reader;
   await reader.ranges!.lock([gap], { readTs: startTs, statementTs: startTs, waitTimeoutMs: 0, isInstant: false });

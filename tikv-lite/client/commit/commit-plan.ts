@@ -42,7 +42,7 @@ export interface CommitFacts {
    * there are at most 256 ranges. Otherwise, and always on TiKV, it takes 'separate' requests.
    */
   readonly rangeValidation: 'none' | 'in-prewrite' | 'separate';
-  /** The stores are a Shoal cluster with the feature 'combined-range-requests'. */
+  /** The stores are a Shoal cluster, which can check ranges as a part of other requests. */
   readonly combinesRangeRequests: boolean;
 }
 

@@ -3,6 +3,7 @@
 import { assert, type Key, MEGABYTE, NO_TS, type Ts, type ValueOrPromise } from '../../../base/index.ts';
 import type { Mutation, PrewriteRequest } from '../../mvcc/commands/prewrite.ts';
 import type { KeyError } from '../../mvcc/key-error.ts';
+import { NEVER_EXPIRES } from '../../mvcc/lock.ts';
 import type { RangeRead } from '../../mvcc/range-lock.ts';
 import { type BackOff, MAX_PREWRITE_BACK_OFF_MS } from '../back-off.ts';
 import { type ClientContext, newBackOff } from '../client-context.ts';
@@ -200,7 +201,7 @@ export class CommitState {
 
   lockTtlMs(mutations: readonly Mutation[]): number {
     const { isPessimistic, sizeBytes, isPrepared } = this.committing;
-    if (isPrepared && mutations.some(({ key }) => key === this.primary)) return this.context.traits.preparedTtlMs();
+    if (isPrepared && mutations.some(({ key }) => key === this.primary)) return NEVER_EXPIRES;
     const ageMs = ageMsOf(this.context, this.committing);
     if (isPessimistic) return this.context.heartBeats.lockTtlMs + ageMs;
     const bySize = Math.round(LOCK_TTL_PER_SQRT_MIB_MS * Math.sqrt(sizeBytes / MEGABYTE));

@@ -36,7 +36,7 @@ export interface RangeLocks
 
 /** What exists only where the stores hold the locks. */
 interface LocksInStores {
-  /** The feature 'combined-range-requests' is in use. */
+  /** Scans can lock, prewrites can check ranges, and commits can be reserved. That saves round trips in a cluster. */
   readonly combinesRequests: boolean;
   /** Registers write intents for keys in ascending order. */
   registerWriteIntents(keys: readonly Key[], waitLimit: WaitLimit): ValueOrPromise<void>;

@@ -69,7 +69,7 @@ export class StoreRangeLocks implements RangeLocks {
 
   constructor(owner: LockOwner) {
     this.#owner = owner;
-    this.combinesRequests = !owner.context.traits.isInProcess && owner.features.has('combined-range-requests');
+    this.combinesRequests = !owner.context.traits.isInProcess;
   }
 
   lock(wanted: readonly RangeLock[], options: RangeLockOptions): ValueOrPromise<Ts | undefined> {
@@ -182,7 +182,6 @@ export class StoreRangeLocks implements RangeLocks {
   }
 
   attachIntents(target: RegionService, { keys, expectedValue }: AttachedIntents): AttachedIntents | undefined {
-    if (!this.#owner.features.has('attached-intents')) return undefined;
     const regions = this.#owner.context.intentAttacher?.regionsOnSameStore(target, keys) ?? NONE;
     if (regions.length === 0 || this.#hasEnded) return undefined;
     for (const [at, region] of regions.entries())

@@ -36,8 +36,6 @@ export interface ForeignKeyCheckDependencies {
   readonly startTs: Ts;
   readonly buffer: Membuffer;
   readonly checkInterrupted: (() => void) | undefined;
-  /** Every process that can delete a parent checks for new children at its commit. */
-  readonly sharesParents: boolean;
   /** Returns the for_update_ts of the transaction's pessimistic lock on the key, if it has one. */
   lockedAt(key: Key): Ts | undefined;
 }
@@ -54,7 +52,7 @@ export class ForeignKeyChecks implements TransactionForeignKeyChecks {
   }
 
   get acceptsParents(): boolean {
-    return this.#dependencies.sharesParents && this.#parents.size < MAX_PARENT_KEYS;
+    return this.#parents.size < MAX_PARENT_KEYS;
   }
 
   hasParent(key: Key): boolean {

@@ -1,8 +1,6 @@
 /** The traits of Shoal's own stores, in this process or in a cluster. */
 
-import type { ActiveFeatures } from '../../../base/index.ts';
 import { SHOAL_ABILITIES } from '../../coprocessor/pushable.ts';
-import { MAX_TTL_MS, NEVER_EXPIRES } from '../../mvcc/lock.ts';
 import { MAX_TOTAL_BACK_OFF_MS } from '../back-off.ts';
 import { MAX_SMALL_TRANSACTION_KEYS } from '../commit/commit-plan.ts';
 import { StoreRangeLocks } from '../locks/store-range-locks.ts';
@@ -12,8 +10,7 @@ import type { TransactionTraits } from './transaction-traits.ts';
 
 export type ShoalDeployment =
   /** `hasShortcuts` is false if the store has its fast paths turned off. */
-  | { readonly kind: 'in-process'; readonly hasShortcuts: boolean }
-  | { readonly kind: 'cluster'; readonly features: ActiveFeatures };
+  { readonly kind: 'in-process'; readonly hasShortcuts: boolean } | { readonly kind: 'cluster' };
 
 export function shoalTraits(deployment: ShoalDeployment): TransactionTraits {
   const isCluster = deployment.kind === 'cluster';
@@ -43,7 +40,6 @@ export function shoalTraits(deployment: ShoalDeployment): TransactionTraits {
     parallelResolves: 256,
     marksSecondaryCommits: isCluster,
     movesNotes: isCluster,
-    preparedTtlMs: () => (!isCluster || deployment.features.has('prepared-priority') ? NEVER_EXPIRES : MAX_TTL_MS),
 
     feedFollowsPushes: true,
     keepsPreparedLocksBelowSafePoint: true,

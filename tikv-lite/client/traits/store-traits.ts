@@ -61,8 +61,6 @@ export interface StoreTraits extends CommitCapabilities {
   readonly marksSecondaryCommits: boolean;
   /** Binlog notes may be committed beside the rows, which saves a region (`../commit/table-notes.ts`). */
   readonly movesNotes: boolean;
-  /** Returns the TTL for the primary lock of a prepared transaction. */
-  preparedTtlMs(): number;
 
   // Cleaning up.
 

@@ -1,7 +1,6 @@
 /** The traits of TiKV, which speaks the same protocol as Shoal's stores but lacks their extensions. */
 
 import type { TikvDialect } from '../../coprocessor/pushable.ts';
-import { NEVER_EXPIRES } from '../../mvcc/lock.ts';
 import { MAX_SMALL_TRANSACTION_KEYS } from '../commit/commit-plan.ts';
 import { PARALLEL_REGIONS } from '../region-groups.ts';
 import { MAX_REMOTE_VALUE_BYTES } from '../storage.ts';
@@ -42,7 +41,6 @@ export function tikvTraits(dialect: TikvDialect | undefined): TransactionTraits 
     parallelResolves: PARALLEL_REGIONS,
     marksSecondaryCommits: false,
     movesNotes: false,
-    preparedTtlMs: () => NEVER_EXPIRES,
 
     feedFollowsPushes: false,
     keepsPreparedLocksBelowSafePoint: false,

@@ -68,18 +68,12 @@ export class ConsistencyChecker {
     this.#limiter = new ByteRateLimiter(host.env.clock, host.env.timers, HASH_BYTES_PER_SECOND);
   }
 
-  /** Whether all stores know the commands. */
-  get isSupported(): boolean {
-    return this.#host.features.has('consistency-check');
-  }
-
   /** Compares the replicas of a region that this store leads, and marks those that differ. Rejects with RegionError. */
   async check(regionId: RegionId): Promise<Verdict> {
     const refuse = (kind: RegionError['kind'], message: string): RegionError =>
       new RegionError(kind, regionId, message);
     const leader = this.#host.peers.get(regionId);
     if (leader === undefined) throw refuse('region-not-found', 'the store has no replica of the region');
-    if (!this.isSupported) throw refuse('invalid-change', 'replicas can be compared once the upgrade is finished');
     if (this.#runningChecks.size >= MAX_RUNNING_CHECKS) throw refuse('server-is-busy', 'too many checks are running');
     const { region } = leader;
     const header = { epochVersion: region.epoch.version, confVer: region.epoch.confVer };

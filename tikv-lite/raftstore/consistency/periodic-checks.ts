@@ -44,8 +44,7 @@ export class PeriodicChecks {
     const led = store.regions.filter(({ isLeader, region }) => isLeader && region.peers.length > 1);
     const pauseMs = intervalMs / Math.max(1, led.length);
     const leftMs = this.#lastCheckMs + pauseMs - env.clock.monotonicMs();
-    if (leftMs > 0 || led.length === 0 || !store.consistency.isSupported)
-      return this.#sleep(leftMs > 0 ? leftMs : pauseMs);
+    if (leftMs > 0 || led.length === 0) return this.#sleep(leftMs > 0 ? leftMs : pauseMs);
     const ids = led.map(({ regionId }) => regionId).sort((a, b) => a - b);
     // A random first region keeps a store that often restarts from checking the same ones every time.
     const after = this.#lastRegionId ?? ids[env.random.below(ids.length)]!;

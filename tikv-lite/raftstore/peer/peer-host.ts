@@ -1,6 +1,6 @@
 /** The interface between a replica and its store. */
 
-import type { ActiveFeatures, KeyRange, RegionId, StoreId, Tracer } from '../../../base/index.ts';
+import type { KeyRange, RegionId, StoreId, Tracer } from '../../../base/index.ts';
 import type { PeerDescriptor, Region } from '../../../pd/index.ts';
 import type { Message, Snapshot } from '../../../raft/index.ts';
 import type { KvReader } from '../../kv/kv-engine.ts';
@@ -19,7 +19,6 @@ import type { WriteThrottle } from '../write-throttle.ts';
 /** What a peer needs of the store it lives in. */
 export interface PeerHost<P> {
   readonly storeId: StoreId;
-  readonly features: ActiveFeatures;
   readonly engine: KvReader;
   readonly observers: readonly RegionObserver[];
   readonly traffic?: TableTraffic | undefined;

@@ -162,9 +162,8 @@ export class RaftDriver<R extends RaftDriverReplica> {
     const ready = this.node.ready();
     if (ready.hardState !== undefined) this.#unwrittenHardState = ready.hardState;
     for (const { requestContext, index, extraElectionTicks = 0 } of ready.readStates) {
-      const extraTicks = extraElectionTicks > 0 && this.#host.features.has('long-leases') ? extraElectionTicks : 0;
       if (requestContext[0] !== LEASE_CONTEXT_TAG) readIndex.onQuorumAck(requestContext, index);
-      else lease.onQuorumAck(requestContext, this.#replica.appliedIndex, extraTicks);
+      else lease.onQuorumAck(requestContext, this.#replica.appliedIndex, extraElectionTicks);
     }
     if (ready.softState?.raftState === 'StateLeader') {
       this.#isKnownToLead = true;

@@ -61,7 +61,6 @@ export function withLoggedPrimaryKey(context: DdlContext, table: TableInfo, befo
   const isUnchanged =
     before !== undefined && keyAcrossPartitions(before)?.id === key?.id && missingColumnIds(before) === ids;
   if (isUnchanged) return table;
-  if (!context.features.has('extended-logged-keys')) return withoutAddedParts(table);
   if (key !== undefined && ids === undefined) context.statement.warn(KEYLESS_EVENTS_WARNING);
   return ids === undefined ? withoutAddedParts(table) : { ...table, options: { ...table.options, [OPTION]: ids } };
 }

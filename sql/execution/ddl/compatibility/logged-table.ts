@@ -179,7 +179,7 @@ export function logDatabaseChange(context: DdlContext): void {
   if (!editor.isEdited) return;
   const isEmpty = kind === 'alter-database' && (options.charset ?? options.collation) === undefined;
   const statements = isEmpty ? [] : [editor.toString()];
-  if (kind === 'alter-database' && options.readOnly !== undefined && context.features.has('read-only-databases')) {
+  if (kind === 'alter-database' && options.readOnly !== undefined) {
     // The option gets a statement of its own, which the binlog for MariaDB omits.
     const database = quoteIdentifier(givenOrCurrentDatabase(name, context.statement.currentDatabase()));
     if (options.readOnly) statements.push(`ALTER DATABASE ${database} READ ONLY = 1`);

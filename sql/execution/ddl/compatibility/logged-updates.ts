@@ -20,11 +20,10 @@ export interface UpdatePlan {
 
 /** Returns undefined if the table must be emptied and filled again instead. `differing` are columns of the new table. */
 export function planRowUpdates(
-  { features, statement }: DdlContext,
+  { statement }: DdlContext,
   { before, after }: TableChange,
   differing: readonly ColumnInfo[],
 ): UpdatePlan | undefined {
-  if (!features.has('logged-row-updates')) return undefined;
   const columnsOf = (index: IndexInfo): ColumnInfo[] =>
     index.columns.map(({ columnOffset }) => after.columns[columnOffset] as ColumnInfo);
   const differs = (column: ColumnInfo): boolean => differing.some(({ id }) => id === column.id);

@@ -22,9 +22,8 @@ export function withIndexScopes(
   const indexes = table.indexes.map(({ global: wasGlobal, ...local }): IndexInfo => {
     const isWanted = findNamed(updates, local.name)?.global ?? wasGlobal === true;
     if (!isWanted || partitioning === undefined) return local;
-    const instead = whyIndexStaysLocal(context, local);
-    if (instead === undefined) return { ...local, global: true };
-    warnOfIgnored(context.statement, { what: 'GLOBAL', instead });
+    if (canBeGlobal(local)) return { ...local, global: true };
+    warnOfIgnored(context.statement, { what: 'GLOBAL', instead: `a ${local.kind} index is always local` });
     return local;
   });
   return { ...table, indexes, ...rowKeyKind(table.columns, indexes) };
@@ -32,9 +31,4 @@ export function withIndexScopes(
 
 export function canBeGlobal(index: IndexInfo): boolean {
   return isOrderedIndex(index) || index.kind === 'array';
-}
-
-function whyIndexStaysLocal({ features }: DdlContext, index: IndexInfo): string | undefined {
-  if (!canBeGlobal(index)) return `a ${index.kind} index is always local`;
-  return features.has('global-indexes') ? undefined : 'the index is local, because not all servers are upgraded';
 }

@@ -115,7 +115,7 @@ export class PartitionBuilder {
       case 'key': {
         const named = checkPartitionColumns(this.#table, method.columns, 'key');
         const algorithm = method.algorithm === 1 ? { algorithm: 1 as const } : {};
-        const format = this.#context.features.has('collation-keys') ? { keyFormat: STRING_KEY_FORMAT } : {};
+        const format = this.#context.writesLegacyKeys === true ? {} : { keyFormat: STRING_KEY_FORMAT };
         return { method: 'key', linear: method.linear, expression: undefined, columns: named, ...algorithm, ...format };
       }
       case 'range-columns':
@@ -124,7 +124,7 @@ export class PartitionBuilder {
         const kind = method.kind === 'range-columns' ? 'range' : 'list';
         // Every string counts, because its collation may change later.
         const hasStrings = columns.some(({ name, type }) => named.includes(name) && type.class === 'string');
-        const padsStrings = kind === 'range' && hasStrings && this.#context.features.has('padded-keys');
+        const padsStrings = kind === 'range' && hasStrings;
         return {
           method: kind,
           linear: false,

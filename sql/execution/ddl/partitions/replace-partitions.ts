@@ -60,8 +60,8 @@ export async function replacePartitions(context: DdlContext, change: PartitionCh
   const { job, catalog, withoutWriters = (alone) => alone() } = context;
   const { database, table, moved, dropped, exchange } = change;
   const rows = catalog.statistics.rows(table.id) ?? 0;
-  const mayRunOnline = job !== undefined && context.features.has('global-indexes');
-  const mayHideEntries = moved.length === 0 && exchange === undefined && context.features.has('leftover-entries');
+  const mayRunOnline = job !== undefined;
+  const mayHideEntries = moved.length === 0 && exchange === undefined;
   if (mayRunOnline && (job.job?.work !== undefined || !(mayHideEntries || (await affectsFewRows(context, change))))) {
     const copy = await prepareOnlineCopy(context, copyPlan(context, change));
     await new OnlineJob({ ...context, job }, database, table, copy).run().catch(rethrowMappingJobLost);

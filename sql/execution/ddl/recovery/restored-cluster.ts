@@ -40,7 +40,7 @@ import { withNewPhysicalIds } from '../../../schema/partition/new-ranges.ts';
 import type { TableRowCount } from '../../../schema/statistics/table-count.ts';
 import type { RestoredTableMapping } from '../../../statement/backups.ts';
 import { withTriggerTable } from './recovery.ts';
-import { checkTablesSupported, copyRestoredRows, type RowCopier, writeIdCounters } from './restored-tables.ts';
+import { copyRestoredRows, type RowCopier, writeIdCounters } from './restored-tables.ts';
 
 /** The records in these ranges refer to no object by its id. They replace the cluster's own, such as its root account. */
 const REPLACED_RANGES: readonly KeyRange[] = [
@@ -80,7 +80,6 @@ export async function whyClusterNotEmpty(
 export async function restoreCluster(catalog: Catalog, metadata: readonly KvPair[], copy: RowCopier): Promise<boolean> {
   const backup = new BackedUpSchema(metadata);
   const originals = inIdOrder(allTables(backup.databases));
-  await checkTablesSupported(catalog, originals);
   return catalog.unfinished.withNewCopies({ timeoutMs: OWNER_LOCK_WAIT_MS }, async (owner) => {
     const { tables, ids } = await catalog.changeSchema((schema) => {
       const ids: number[] = [];

@@ -24,7 +24,7 @@ import { ddlSessionSettings } from '../statement-job.ts';
 import { checkTableName } from '../table-definition.ts';
 import { withDatabaseRenamed } from './moved-definitions.ts';
 import { PROGRAM_PRIVILEGES, SchemaObjectRecovery, withEventDisabled, withTriggerTable } from './recovery.ts';
-import { checkTablesSupported, copyRestoredRows, writeIdCounters } from './restored-tables.ts';
+import { copyRestoredRows, writeIdCounters } from './restored-tables.ts';
 
 /** A database or table in the backup, and the name under which it is restored. */
 export interface RestoredItem {
@@ -153,8 +153,6 @@ export class ObjectRestore {
 
   async #addAllToSchema(schema: SchemaEdit, items: readonly RestoreItem[]): Promise<SchemaObjectRecovery> {
     this.#requireFreeNames(schema.snapshot);
-    const allCopies = items.flatMap(({ copies }) => copies);
-    await checkTablesSupported(this.#context.catalog, allCopies);
     const recovery = new SchemaObjectRecovery(this.#context, schema, await readPolicies(schema.transaction));
     const databases: DatabaseInfo[] = [];
     const tables: TableInfo[] = [];

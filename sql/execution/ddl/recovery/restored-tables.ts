@@ -3,16 +3,9 @@
  * earlier table, such as a pending range deletion or a cache, can reach it.
  */
 
-import {
-  hasLeftovers,
-  isGlobalIndex,
-  isVector,
-  sqlErrors,
-  type TableInfo,
-  tableRanges,
-} from '../../../../engine/index.ts';
+import { tableRanges } from '../../../../engine/index.ts';
 import { readStoredValues } from '../../../coordination/ids/stored-counter.ts';
-import { type BackedUpSchema, hasCollationKeys, hasPaddedBounds } from '../../../schema/catalog/backed-up-schema.ts';
+import type { BackedUpSchema } from '../../../schema/catalog/backed-up-schema.ts';
 import type { Catalog, SchemaEdit } from '../../../schema/catalog/catalog.ts';
 import { destroyImmediately } from '../../../schema/catalog/discarded-ranges.ts';
 import { lastUsedId } from '../../../schema/table/resume-ids.ts';
@@ -48,18 +41,4 @@ export async function writeIdCounters(
   const { autoIncrement: stored, rowId, mark } = await readStoredValues(backup, from);
   const autoIncrement = mark === undefined ? stored : await lastUsedId(schema.transaction, to, stored, mark);
   await ids.set(schema, to, { autoIncrement, rowId });
-}
-
-/** Throws 1235 if some server would misread the global indexes, vectors, partition bounds or keys of the tables. */
-export async function checkTablesSupported({ features }: Catalog, tables: readonly TableInfo[]): Promise<void> {
-  if (tables.some(({ indexes }) => indexes.some(isGlobalIndex)) && !(await features.isActive('global-indexes')))
-    throw sqlErrors.notSupportedYet('RESTORE of a global index before all servers are upgraded');
-  if (tables.some(({ columns }) => columns.some(isVector)) && !(await features.isActive('vectors')))
-    throw sqlErrors.notSupportedYet('RESTORE of a VECTOR column before all servers are upgraded');
-  if (tables.some(hasLeftovers) && !(await features.isActive('leftover-entries')))
-    throw sqlErrors.notSupportedYet('RESTORE of a partly removed partition before all servers are upgraded');
-  if (tables.some(hasPaddedBounds) && !(await features.isActive('padded-keys')))
-    throw sqlErrors.notSupportedYet('RESTORE of range partitions on padded strings before all servers are upgraded');
-  if (tables.some(hasCollationKeys) && !(await features.isActive('collation-keys')))
-    throw sqlErrors.notSupportedYet('RESTORE of string keys of format 2 before all servers are upgraded');
 }

@@ -34,7 +34,7 @@ async function record(
   script: Script,
 ): Promise<readonly string[]> {
   const run = async (): Promise<void> => {
-    const features = featuresAt(script.featureVersion ?? NEWEST_FEATURE_VERSION);
+    const features = featuresAt(NEWEST_FEATURE_VERSION);
     const options = { mode: 'optimistic', maxMemoryBytes: 1 << 26, features, ...script.options } as const;
     const txn = storage.begin(await storage.currentTs(), options);
     const stage = { txn, storage, other, recorder };

@@ -28,7 +28,6 @@ export interface Script {
   readonly on?: readonly DeploymentName[];
   /** The default is an optimistic transaction with the newest features. */
   readonly options?: Partial<TransactionOptions>;
-  readonly featureVersion?: number;
   /** Does the work of the transaction. */
   run(stage: Stage): unknown;
   /** The default is `Transaction.commit`. Returns the commit_ts. */
@@ -40,8 +39,6 @@ const NEW_KEYS = { writesNewKeys: true } as const;
 const SHOAL = ['standalone', 'cluster'] as const;
 const VALUE = bytes('new');
 const MIB = 1 << 20;
-/** The feature version of Shoal 0.8.0. */
-const OLDEST_VERSION = 17;
 
 function numbered(prefix: string, count: number): string[] {
   return Array.from({ length: count }, (_, at) => prefix + String(at).padStart(5, '0'));
@@ -196,7 +193,6 @@ const ONE_REGION: readonly Script[] = [
     { on: ['tikv'] },
   ),
   { name: 'a row and a binlog note', run: writeRowAndNote },
-  { name: 'a row and a binlog note beside version 0.8.0', featureVersion: OLDEST_VERSION, run: writeRowAndNote },
 ];
 
 const ONE_PHASE_FAULTS: readonly Script[] = [
@@ -321,18 +317,6 @@ const RANGES: readonly Script[] = [
   pessimistic('a range on another store, and 257 keys', (stage) => readAndUpdate(stage, 'q', numbered('b', 257))),
   pessimistic('a range and two regions on one store', (stage) => readAndUpdate(stage, 'c', ['b', 'h'])),
   pessimistic('a range and two regions on two stores', (stage) => readAndUpdate(stage, 'c', ['b', 'q'])),
-  ...(
-    [
-      ['in the written region', 'c', ['b']],
-      ['on the written store', 'i', ['b']],
-      ['and two regions', 'c', ['b', 'h']],
-    ] as const
-  ).map(([where, prefix, names]) =>
-    pessimistic(`a range ${where}, beside version 0.8.0`, (stage) => readAndUpdate(stage, prefix, names), {
-      on: ['cluster'],
-      featureVersion: OLDEST_VERSION,
-    }),
-  ),
   pessimistic(
     'a range in the written region, and two values of 3 MiB',
     async (stage) => {

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { BASELINE_FEATURE_VERSION, featuresAt, type Key, keyOf } from '../../../../base/index.ts';
+import { type Key, keyOf } from '../../../../base/index.ts';
 import { PeriodicChecks } from '../../../../tikv-lite/raftstore/consistency/periodic-checks.ts';
 import { regionKeyOf } from '../../../../tikv-lite/raftstore/region-keys.ts';
 import { Cluster, FIRST_REGION, type StoreNode } from '../cluster.ts';
@@ -139,9 +139,4 @@ test('the periodic consistency check detects a replica whose data differs', asyn
   await loseRow(cluster, follower);
   await cluster.until('the replica is reported', () => reportedRegions(follower).length > 0, 11_000);
   checks.close();
-});
-
-test('a consistency check is refused until the cluster upgrade is finished', async () => {
-  const cluster = await Cluster.start({ seed: 9, stores: 3, features: featuresAt(BASELINE_FEATURE_VERSION) });
-  await assert.rejects(check(cluster), /once the upgrade is finished/);
 });
