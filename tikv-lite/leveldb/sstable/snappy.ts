@@ -2,6 +2,9 @@
  * A Snappy decompressor. The format is a length followed by literals and back-references. LevelDB's Snappy compresses
  * each 64 KB fragment independently.
  *
+ * Every read that misses the caches comes through here. On blocks of rows it is nearly twice as fast as hysnappy and
+ * hyparquet's decompressor.
+ *
  * https://github.com/google/snappy/blob/main/format_description.txt
  */
 

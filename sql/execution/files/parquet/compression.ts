@@ -3,8 +3,8 @@
 import { brotliDecompressSync, gunzipSync } from 'node:zlib';
 import { decompress as unpackZstd } from 'fzstd';
 import { type Compressors, snappyUncompress } from 'hyparquet';
+import { decompressLz4, decompressLz4Raw } from 'hyparquet-compressors';
 import { MAX_PAGE_BYTES } from '../limits.ts';
-import { uncompressHadoopLz4, uncompressLz4 } from './lz4.ts';
 
 type Decompressor = (input: Uint8Array, length: number) => Uint8Array;
 
@@ -23,7 +23,7 @@ export const compressors: Compressors = {
   }),
   GZIP: withLengthCheck((input, length) => gunzipSync(input, { maxOutputLength: Math.max(1, length) })),
   BROTLI: withLengthCheck((input, length) => brotliDecompressSync(input, { maxOutputLength: Math.max(1, length) })),
-  LZ4: withLengthCheck(uncompressHadoopLz4),
-  LZ4_RAW: withLengthCheck(uncompressLz4),
+  LZ4: withLengthCheck(decompressLz4),
+  LZ4_RAW: withLengthCheck(decompressLz4Raw),
   ZSTD: withLengthCheck((input, length) => unpackZstd(input, new Uint8Array(length))),
 };
