@@ -24,7 +24,10 @@ function readPackage(folder) {
   const { name, version, license } = manifestIn(folder);
   const supplied = `scripts/licence-texts/${name}`;
   const texts = (pattern) => [...textsIn(folder, pattern), ...textsIn(join(root, supplied), pattern)];
-  const licences = texts(LICENCE_FILE);
+  const own = texts(LICENCE_FILE);
+  // One text may stand for all packages of a scope that lack theirs.
+  const isScoped = name.startsWith('@');
+  const licences = own.length === 0 && isScoped ? textsIn(join(root, supplied, '..'), LICENCE_FILE) : own;
   if (licences.length === 0)
     throw new Error(`the bundled package ${name} has no licence text; copy it from upstream to ${supplied}/LICENSE`);
   return { name, version, license, texts: [...licences, ...texts(NOTICE_FILE)] };

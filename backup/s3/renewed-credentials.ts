@@ -2,7 +2,7 @@
 
 import type { Env } from '../../base/index.ts';
 import { BackupError } from '../target.ts';
-import { type FoundCredentials, findCredentials } from './credential-sources.ts';
+import { type FoundCredentials, findCredentials } from './own-credentials.ts';
 import type { S3Credentials, S3Location } from './s3-location.ts';
 
 const RENEW_BEFORE_EXPIRY_MS = 5 * 60_000;
@@ -52,8 +52,7 @@ export class RenewedCredentials {
   }
 
   #find(): Promise<FoundCredentials | undefined> {
-    const { variables, region } = this.#location;
-    return findCredentials({ disk: this.#env.disk, network: this.#env.network, variables, region });
+    return findCredentials(this.#env, this.#location);
   }
 
   /** Concurrent requests share one renewal. */
@@ -68,8 +67,7 @@ export class RenewedCredentials {
 
   #cacheCredentials(found: FoundCredentials | undefined): S3Credentials {
     if (found === undefined) {
-      const ways =
-        'AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, a credentials file, a web identity or a container role';
+      const ways = 'AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, a profile, a web identity or a container role';
       throw new BackupError(
         `no credentials for ${this.#location.shown}: give the server ${ways}, or add access-key and secret-access-key to the URL`,
       );

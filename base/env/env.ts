@@ -252,6 +252,21 @@ export interface Network {
   connect(address: Address): Promise<Connection>;
   /** Sends an HTTP request. Redirects are never followed, so credentials go only to `url`. The timeout covers the body, too. */
   fetch(url: string | URL, request: RequestInit, timeoutMs: number, route?: HttpsRoute): Promise<Response>;
+  /** Returns the AWS credentials of this process, or undefined if no source is configured. Only a real network has it. */
+  findAwsCredentials?(request: AwsCredentialsRequest): Promise<AwsCredentials | undefined>;
+}
+
+export interface AwsCredentialsRequest {
+  readonly region: string;
+  /** Sends the requests to STS and SSO. */
+  readonly fetch: Network['fetch'];
+}
+
+export interface AwsCredentials {
+  readonly accessKeyId: string;
+  readonly secretAccessKey: string;
+  readonly sessionToken?: string;
+  readonly expiration?: Date;
 }
 
 /** The ELOCKED error for a lock that this process already holds. */

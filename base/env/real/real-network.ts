@@ -63,4 +63,6 @@ export const realNetwork: Network = {
     const { routedFetch } = await import('./routed-fetch.ts');
     return routedFetch(url, request, signal, route);
   },
+
+  findAwsCredentials: async (request) => (await import('./aws-credentials.ts')).findAwsCredentials(request),
 };
