@@ -13,9 +13,10 @@ import {
   type RowFunction,
 } from './compiled-node.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
-import type { Expression } from './expression.ts';
+import type { CallExpression, Expression } from './expression.ts';
 import { compileOrAsHashLookup } from './keyed-or.ts';
 import { compileLongInList } from './long-in.ts';
+import { compileOrAsIntervalSearch } from './ranged-or.ts';
 import { findFunction, functionTraits } from './registry.ts';
 import { compileRowSet } from './row-set.ts';
 import { asTruthValue, truthOf } from './truth.ts';
@@ -54,7 +55,7 @@ function compileNode(expression: Expression): CompiledNode {
     case 'call': {
       if (expression.name === 'row in') return compileRowSet(expression, compileNode);
       const compileLong =
-        expression.name === 'or' ? compileOrAsHashLookup : expression.name === 'in' ? compileLongInList : undefined;
+        expression.name === 'or' ? compileLongOr : expression.name === 'in' ? compileLongInList : undefined;
       const long = compileLong?.(expression, compileNode);
       if (long !== undefined) return long;
       const definition = defined(findFunction(expression.name), `function ${expression.name} is not registered`);
@@ -119,4 +120,8 @@ function selectTrue(values: readonly Datum[], truth: (value: Datum) => number | 
 export interface SortItem {
   readonly expression: CompiledExpression;
   readonly descending: boolean;
+}
+
+function compileLongOr(or: CallExpression): CompiledNode | undefined {
+  return compileOrAsIntervalSearch(or, compileNode) ?? compileOrAsHashLookup(or, compileNode);
 }

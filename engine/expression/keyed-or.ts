@@ -13,7 +13,7 @@ import { memoizePerExecution } from './once-in-execution.ts';
 import { truthOf } from './truth.ts';
 
 /** Fewer disjuncts are just as fast to evaluate in sequence. */
-const HASH_DISJUNCT_THRESHOLD = 32;
+export const MIN_INDEXED_DISJUNCTS = 32;
 const HASHABLE_TYPE_CLASSES: ReadonlySet<string> = new Set([
   'int',
   'real',
@@ -40,7 +40,7 @@ interface DisjunctsByKey {
 /** Returns undefined if the OR does not have this form. */
 export function compileOrAsHashLookup(or: CallExpression, compile: Compile): CompiledNode | undefined {
   const written = operandsOf('or', or);
-  if (written.length < HASH_DISJUNCT_THRESHOLD) return undefined;
+  if (written.length < MIN_INDEXED_DISJUNCTS) return undefined;
   const { shared, isAll } = sharedEqualities(written);
   if (shared.length === 0) return undefined;
   const columns = shared.map(({ column }) => compile(column));
@@ -135,7 +135,7 @@ function equalitiesOf(side: Expression): readonly Equality[] {
  * Returns the index of the compared column, or its complement for an integer column cast to DOUBLE. Some client
  * libraries send every number as a double.
  */
-function comparedColumnKey(compared: Expression): number | undefined {
+export function comparedColumnKey(compared: Expression): number | undefined {
   if (compared.kind !== 'call') return compared.kind === 'column' ? compared.index : undefined;
   const [column] = compared.args;
   const isDouble = compared.name === 'cast' && compared.type.name === 'double';

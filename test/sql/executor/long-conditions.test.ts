@@ -41,6 +41,15 @@ const SIDE_OF: Readonly<Record<string, (i: number) => string>> = {
   'further conditions': (i) => `k = ${i} AND id > ${i % 3 === 0 ? 100 : 0}`,
   'one column twice': (i) => `k = ${i} AND k = ${i - (i % 2)}`,
   'a NULL among them': (i) => `k = ${i === 7 ? 'NULL' : i} AND s = 'a${i % 3}'`,
+  ranges: (i) => `k BETWEEN ${3 * i} AND ${3 * i + 1}`,
+  'overlapping ranges with open ends': (i) => `k > ${(i * 37) % 160} AND ${((i * 37) % 160) + (i % 4)} > k`,
+  'ranges with one end': (i) => (i % 2 === 0 ? `k < ${i / 8}` : `${120 + i} <= k`),
+  'ranges with further conditions': (i) => `s = 'a${i % 2}' AND k BETWEEN ${2 * i} AND ${2 * i + 3} AND r < -20`,
+  'ranges and other conditions': (i) =>
+    i % 20 === 0 ? `r = -${i}` : i % 3 === 0 ? `k = ${i}` : `k BETWEEN ${2 * i} AND ${2 * i}`,
+  'a range with a NULL bound': (i) => `k BETWEEN ${i === 30 ? 'NULL' : 2 * i} AND ${2 * i}`,
+  'ranges of texts': (i) => `s >= 'a${i % 4}' AND s < 'A${i % 4}${i}'`,
+  'ranges of doubles': (i) => `r BETWEEN ${-i}e0 AND ${0.25 - i}e0`,
 };
 
 for (const [name, sideOf] of Object.entries(SIDE_OF)) {
