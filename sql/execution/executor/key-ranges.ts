@@ -18,7 +18,7 @@ import {
   inCurrentKeyFormat,
   isGlobalIndex,
   NO_ROW,
-  physicalIds,
+  partitionLeaves,
   type TableInfo,
   type TimeZone,
   tablePrefix,
@@ -77,11 +77,14 @@ export function compileRanges(plan: PhysicalScan): KeyRangeBuilder {
     order === undefined ? inKeyOrder : (context) => order.sort(inKeyOrder(context), ({ start }) => start, false);
   if (partitions === undefined || isGlobalIndex(index)) return own;
   const chosen = compilePartitionPruner(table, partitions);
-  const prefixes = physicalIds(table).map(tablePrefix);
+  const leaves = partitionLeaves(defined(table.partitioning, 'only a partitioned table has partitions to read'));
   return (context) => {
     const found = own(context);
     if (found.length === 0) return found;
-    return chosen(context).flatMap((at) => found.map((range) => rangeWithPrefix(prefixes[at] as Key, range)));
+    return chosen(context).flatMap((at) => {
+      const prefix = tablePrefix(leaves[at]!.id);
+      return found.map((range) => rangeWithPrefix(prefix, range));
+    });
   };
 }
 
