@@ -45,6 +45,14 @@ export class RangeMap<V> {
     return found;
   }
 
+  /** Returns the range without the segments that contain its first and its last key. The result may be empty. */
+  withoutCoveredEnds(range: KeyRange): KeyRange {
+    const first = this.#segments.nextHigherPair(range.start)?.[1];
+    const last = this.#segments.getPairOrNextHigher(endOf(range))?.[1];
+    const start = first !== undefined && first.start <= range.start ? first.end : range.start;
+    return { start, end: last !== undefined && last.start < endOf(range) ? last.start : range.end };
+  }
+
   /** Returns all segments in key order. */
   segments(): Segment<V>[] {
     return this.#segments.valuesArray();

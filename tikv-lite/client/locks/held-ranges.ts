@@ -3,16 +3,25 @@
  * number is bounded by lock escalation: beyond the limit, a further lock takes the whole index or table that it lies in.
  */
 
-import type { KeyRange, Ts } from '../../../base/index.ts';
+import { type KeyRange, NO_TS, type Ts } from '../../../base/index.ts';
 import { enclosingIndexRange } from '../../../engine/index.ts';
 import { clipRange, endOf } from '../../kv/key-tree.ts';
 import { RangeMap, rangeOfSegment } from '../../kv/range-map.ts';
-import { includesMode, joinReads, type RangeLock, type RangeLockMode, type RangeRead } from '../../mvcc/range-lock.ts';
+import {
+  includesMode,
+  joinReads,
+  RANGE_LOCK_MODES,
+  type RangeLock,
+  type RangeLockMode,
+  type RangeRead,
+} from '../../mvcc/range-lock.ts';
 import { TransactionError } from '../storage.ts';
 
 /** Locks are escalated after this many, or after this many bytes of keys. Twice as much is an error. */
 const MAX_LOCKS = 32_768;
 const MAX_KEY_BYTES = 4 << 20;
+/** Up to this many ranges, walking all of them is cheaper than keeping their union. */
+const MAX_WALKED_RANGES = 16;
 
 interface HeldLock {
   readonly mode: RangeLockMode;
@@ -24,6 +33,9 @@ export class HeldRanges {
   /** All locks that were added count, also those that were merged, because the stores keep a list of them. */
   #addedLockCount = 0;
   #keyBytes = 0;
+  #newestTs = NO_TS;
+  /** For each mode, the union of the ranges that are held in it or in a stronger one. It is built on first use. */
+  #unions: Map<RangeLockMode, RangeMap<true>> | undefined;
 
   get size(): number {
     return this.#ranges.size;
@@ -46,6 +58,27 @@ export class HeldRanges {
       return false;
     });
     return covered >= endOf(range) ? sinceTs : undefined;
+  }
+
+  /**
+   * Cuts off both ends of a lock as far as they are held, and unchanged since `readTs`. A transaction that takes the
+   * first row of a queue again and again thus locks only what is new. The result may be empty.
+   */
+  withoutHeldEnds(lock: RangeLock, readTs: Ts): RangeLock {
+    if (this.#ranges.size <= MAX_WALKED_RANGES || this.#newestTs > readTs) return lock;
+    if (this.#unions === undefined) {
+      this.#unions = new Map(RANGE_LOCK_MODES.map((mode) => [mode, new RangeMap<true>(() => true)]));
+      for (const held of this.locks()) this.#addToUnions(held);
+    }
+    return { range: this.#unions.get(lock.mode)!.withoutCoveredEnds(lock.range), mode: lock.mode };
+  }
+
+  #addToUnions({ range, mode }: RangeLock): void {
+    for (const [weaker, union] of this.#unions ?? []) if (includesMode(mode, weaker)) union.update(range, () => true);
+  }
+
+  overlaps(range: KeyRange): boolean {
+    return this.#ranges.find(range, () => true) !== undefined;
   }
 
   /** Returns whether a part of the range is held since another timestamp than `ts`. */
@@ -87,6 +120,8 @@ export class HeldRanges {
   /** Parts that are already held keep their timestamp. */
   add({ range, mode }: RangeLock, sinceTs: Ts): void {
     this.#addedLockCount++;
+    if (sinceTs > this.#newestTs) this.#newestTs = sinceTs;
+    if (this.#unions !== undefined) this.#addToUnions({ range, mode });
     this.#keyBytes += range.start.length + (range.end?.length ?? 0);
     this.#ranges.update(range, (held) => {
       if (held === undefined) return { mode, sinceTs };
@@ -96,6 +131,7 @@ export class HeldRanges {
 
   /** Removes the ranges that were first read at `ts` or later. */
   forgetSince(ts: Ts): void {
+    this.#unions = undefined;
     for (const segment of this.#ranges.segments())
       if (segment.value.sinceTs >= ts) this.#ranges.update(rangeOfSegment(segment), () => undefined);
   }

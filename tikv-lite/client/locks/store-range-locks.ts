@@ -77,7 +77,8 @@ export class StoreRangeLocks implements RangeLocks {
     const { waiter } = this.#owner;
     let sinceTs = readTs;
     const missing: RangeLock[] = [];
-    for (const lock of wanted) {
+    for (const whole of wanted) {
+      const lock = this.held.withoutHeldEnds(whole, readTs);
       if (lock.range.start >= endOf(lock.range)) continue;
       const held = this.held.unchangedSinceTs(lock);
       if (held === undefined) missing.push(lock);
@@ -92,7 +93,7 @@ export class StoreRangeLocks implements RangeLocks {
     const { transaction } = this.#owner;
     const whole: RangeLock = { range, mode: 'gap' };
     // A scan cannot name the locks that the transaction has in its range, so it would renew them if they were lost.
-    if (!this.combinesRequests || this.held.isNearLimit || this.held.within([whole]).length > 0) return undefined;
+    if (!this.combinesRequests || this.held.isNearLimit || this.held.overlaps(range)) return undefined;
     return async (region, request) => {
       transaction.checkActive();
       this.#holdsOnlyWriteIntents = false;
