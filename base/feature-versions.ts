@@ -138,6 +138,8 @@ export const FEATURES = {
   'revised-functions': 31,
   /** Gateways send each other their statement summaries and ANALYZE jobs, and kills that have a condition. */
   'gateway-monitoring': 31,
+  /** The grants of an account are stored in records of their own. */
+  'grant-records': 31,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

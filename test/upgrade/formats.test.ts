@@ -28,6 +28,7 @@ import { MOVED_MARKER_FORMAT as PD_DIRECTORY, FORMAT as PD_STATE } from '../../p
 import { VECTOR_INDEX_FORMAT } from '../../sql/columnar/storage/vector-index/index-format.ts';
 import { FORMAT as COLUMNAR_REPLICA_FILES } from '../../sql/columnar/worker/manifest.ts';
 import { FORMAT as XA_RECORDS } from '../../sql/schema/catalog/xa-records.ts';
+import { ACCOUNT_RECORD_FORMAT } from '../../sql/schema/privilege/account-records.ts';
 import { FORMAT as TABLE_STATISTICS } from '../../sql/schema/statistics/collected-table.ts';
 import { FUNCTION_REVISION } from '../../sql/schema/table/function-revision.ts';
 import { FORMAT as PLAN_BINDINGS } from '../../sql/session/plan-bindings/binding-store.ts';
@@ -71,6 +72,7 @@ const FORMATS = {
   'Spatial index entries': SPATIAL_INDEX_FORMAT,
   'String keys': STRING_KEY_FORMAT,
   'Function revision of generated columns': FUNCTION_REVISION,
+  Accounts: ACCOUNT_RECORD_FORMAT,
   'Plan bindings': PLAN_BINDINGS,
   'Binlog notes': BINLOG_NOTE_FORMAT,
   'Order records on TiKV': ORDER_RECORD_FORMAT,

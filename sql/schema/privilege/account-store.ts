@@ -1,18 +1,17 @@
 /**
- * Stores accounts with their credentials and grants, as one JSON record per account under `mshoal:account:USER@HOST`.
- * All accounts are cached in memory. A version record signals other gateways to reload.
+ * Stores accounts with their credentials and grants (`account-records.ts`). All accounts are cached in memory. A version
+ * record signals other gateways to reload. One that has missed only the last change reads only the records of that change.
  */
 
 import {
+  type ActiveFeatures,
   chain,
   compareStrings,
   groupBy,
   type Key,
   keyOf,
-  keyToBytes,
   LruCache,
   NO_TS,
-  prefixRange,
   reportIfBug,
   type Ts,
   type ValueOrPromise,
@@ -22,6 +21,13 @@ import type { SettingsSync } from '../../coordination/settings/settings-sync.ts'
 import { accountsVersionKey } from '../../metadata/meta-keys.ts';
 import { commitMetadata, type TransactionWriter } from '../../metadata/metadata-transaction.ts';
 import { pagesOf } from '../../metadata/range-scans.ts';
+import {
+  type AccountRecord,
+  accountRecordRanges,
+  applyRecords,
+  recordsOfChange,
+  type StoredAccount,
+} from './account-records.ts';
 import { hostMatches, hostRank } from './host-pattern.ts';
 
 /** What an account stores for authentication, as mysql.user shows it. */
@@ -136,8 +142,10 @@ export interface RoleGrant {
   readonly adminOption: boolean;
 }
 
-const PREFIX = 'mshoal:account:';
-const MAX_ACCOUNTS = 1_000_000;
+/** The key of the `LastChange`. */
+const LAST_CHANGE_KEY = keyOf('mshoal:accounts-change');
+/** After a change of more records than this, other gateways reload all accounts. */
+const MAX_LISTED_KEYS = 256;
 /** The number of earlier states of the accounts that are cached for reads of the past. */
 const MAX_CACHED_VERSIONS = 4;
 
@@ -153,10 +161,6 @@ export function splitAccountName(name: string): readonly [user: string, host: st
 /** The accounts that earlier versions created have no id. */
 export function identityOf({ id, user, host }: Account): string {
   return id ?? accountName(user, host);
-}
-
-function keyFor(name: string): Key {
-  return keyOf(`${PREFIX}${name}`);
 }
 
 const ALL_PRIVILEGES_GRANT: Grant = {
@@ -198,6 +202,13 @@ export interface AccountEdit {
   readonly writeLog?: TransactionWriter | undefined;
 }
 
+/** The records that were written between two versions of the accounts. */
+interface LastChange {
+  readonly from: string;
+  readonly to: string;
+  readonly keys: readonly Key[];
+}
+
 function versionText(value: Uint8Array | undefined): string {
   return Buffer.from(value ?? []).toString('latin1');
 }
@@ -226,7 +237,8 @@ export class AccountStore {
   hasLiteralDatabaseGrants = false;
   #lease: AccountsLease | undefined;
   readonly #storage: Storage;
-  #accounts = new Map<string, Account>();
+  readonly #features: ActiveFeatures | undefined;
+  #accounts = new Map<string, StoredAccount>();
   /** Most specific host first, as MySQL sorts its user table. */
   #byUser = new Map<string, readonly Account[]>();
   #byIdentity: Map<string, Account> | undefined;
@@ -236,13 +248,14 @@ export class AccountStore {
   #lastChange: Promise<unknown> = Promise.resolve();
   #generation = 0;
 
-  private constructor(storage: Storage) {
+  private constructor(storage: Storage, features?: ActiveFeatures) {
     this.#storage = storage;
+    this.#features = features;
   }
 
   /** Loads the accounts, and creates root in a new store. */
-  static async open(storage: Storage, lease?: AccountsLease): Promise<AccountStore> {
-    const store = new AccountStore(storage);
+  static async open(storage: Storage, features: ActiveFeatures, lease?: AccountsLease): Promise<AccountStore> {
+    const store = new AccountStore(storage, features);
     await store.reload();
     if (store.#accounts.size === 0)
       await store.change(() => ({
@@ -252,7 +265,7 @@ export class AccountStore {
     return store;
   }
 
-  /** Reloads all accounts, as for FLUSH PRIVILEGES. */
+  /** Reads the current accounts, as for FLUSH PRIVILEGES. */
   async reload(): Promise<void> {
     await this.#load(await this.#storage.currentTs());
   }
@@ -265,7 +278,7 @@ export class AccountStore {
     const earlier = new AccountStore(this.#storage);
     // Variables have no history.
     earlier.hasLiteralDatabaseGrants = this.hasLiteralDatabaseGrants;
-    if (version === this.#version) earlier.#adopt(this.#accounts, version, ts);
+    if (version === this.#version) earlier.#adopt(this.#accounts, version, ts, true);
     else await earlier.#load(ts);
     this.#earlierVersions.set(version, earlier);
     return earlier;
@@ -273,27 +286,53 @@ export class AccountStore {
 
   async #load(ts: Ts): Promise<void> {
     const reader = this.#storage.snapshot(ts);
-    const version = await reader.get(accountsVersionKey);
-    const accounts = new Map<string, Account>();
-    for await (const page of pagesOf(reader.scan(prefixRange(keyOf(PREFIX)), {}), 1000)) {
-      for (const { key, value } of page) {
-        const name = keyToBytes(key).toString('utf8').slice(PREFIX.length);
-        accounts.set(name, JSON.parse(Buffer.from(value).toString('utf8')) as Account);
-      }
-      if (accounts.size > MAX_ACCOUNTS) break;
+    const header = await reader.batchGet([LAST_CHANGE_KEY, accountsVersionKey]);
+    const version = versionText(header.get(accountsVersionKey));
+    const listed = header.get(LAST_CHANGE_KEY);
+    const change = listed && (JSON.parse(Buffer.from(listed).toString()) as LastChange);
+    if (this.#readTs !== NO_TS && change?.to === version && change.from === this.#version) {
+      const values = await reader.batchGet(change.keys);
+      const records = change.keys.map((key) => ({ key, value: values.get(key) }));
+      // Another load may have finished meanwhile.
+      if (change.from === this.#version) return this.#applyChange(records, version, ts);
+      if (version === this.#version) return;
     }
-    this.#adopt(accounts, versionText(version), ts);
+    const records: AccountRecord[] = [];
+    for (const range of accountRecordRanges)
+      for await (const page of pagesOf(reader.scan(range, {}), 1000)) records.push(...page);
+    this.#adopt(
+      applyRecords(records, () => undefined),
+      version,
+      ts,
+      true,
+    );
   }
 
-  /** Takes the accounts as of `ts`, unless newer ones have been loaded meanwhile. */
-  #adopt(accounts: Map<string, Account>, version: string, ts: Ts): void {
+  /** The loaded accounts must be those from just before the change. */
+  #applyChange(records: readonly AccountRecord[], version: string, ts: Ts): void {
+    const changed = applyRecords(records, (name) => this.#accounts.get(name));
+    this.#adopt(changed, version, ts, false);
+  }
+
+  /** Takes the accounts as of `ts`, unless newer ones have been loaded meanwhile. `areAll` drops the others. */
+  #adopt(accounts: ReadonlyMap<string, StoredAccount | undefined>, version: string, ts: Ts, areAll: boolean): void {
     if (ts < this.#readTs) return;
     this.#readTs = ts;
     this.#version = version;
-    const byUser = groupBy(accounts.values(), ({ user }) => user);
-    for (const list of byUser.values()) list.sort((left, right) => hostRank(left.host) - hostRank(right.host));
-    this.#accounts = accounts;
-    this.#byUser = byUser;
+    if (areAll) [this.#accounts, this.#byUser] = [new Map(), new Map()];
+    const users = groupBy(accounts, ([name, stored]) => (stored?.account ?? this.getByName(name))?.user ?? '');
+    for (const [user, changes] of users) {
+      const names = new Set(this.#byUser.get(user)?.map(({ host }) => accountName(user, host)));
+      for (const [name, stored] of changes) {
+        names.add(name);
+        if (stored === undefined) this.#accounts.delete(name);
+        else this.#accounts.set(name, stored);
+      }
+      const list = [...names].flatMap((name) => this.getByName(name) ?? []);
+      list.sort((left, right) => hostRank(left.host) - hostRank(right.host));
+      if (list.length === 0) this.#byUser.delete(user);
+      else this.#byUser.set(user, list);
+    }
     this.#byIdentity = undefined;
     this.#generation++;
   }
@@ -308,23 +347,25 @@ export class AccountStore {
     this.#generation++;
   }
 
+  #unsorted(): Account[] {
+    return Array.from(this.#accounts.values(), ({ account }) => account);
+  }
+
   all(): readonly Account[] {
-    return [...this.#accounts.values()].sort(
-      (a, b) => compareStrings(a.host, b.host) || compareStrings(a.user, b.user),
-    );
+    return this.#unsorted().sort((a, b) => compareStrings(a.host, b.host) || compareStrings(a.user, b.user));
   }
 
   get(user: string, host: string): Account | undefined {
-    return this.#accounts.get(accountName(user, host));
+    return this.getByName(accountName(user, host));
   }
 
   /** The account `user@host`. */
   getByName(name: string): Account | undefined {
-    return this.#accounts.get(name);
+    return this.#accounts.get(name)?.account;
   }
 
   getByIdentity(identity: string): Account | undefined {
-    this.#byIdentity ??= new Map([...this.#accounts.values()].map((account) => [identityOf(account), account]));
+    this.#byIdentity ??= new Map(this.#unsorted().map((account) => [identityOf(account), account]));
     return this.#byIdentity.get(identity);
   }
 
@@ -382,26 +423,36 @@ export class AccountStore {
       // `refresh` would miss a commit in flight below the start_ts, which causes no conflict. If this loads a newer
       // version than the transaction's, the commit conflicts on the version key.
       if (versionText(await transaction.get(accountsVersionKey)) !== this.#version) await this.reload();
-      const accounts = new Map(this.#accounts);
       const edited = await edit();
-      const version = String(transaction.startTs);
-      for (const [index, [name, changed]] of edited.changes.entries()) {
-        if (changed === undefined) {
-          accounts.delete(name);
-          transaction.delete(keyFor(name));
-        } else {
-          const account = accounts.has(name) ? changed : { id: `${version}.${index}`, ...changed };
-          accounts.set(name, account);
-          transaction.put(keyFor(name), Buffer.from(JSON.stringify(account), 'utf8'));
-        }
+      const [from, to] = [this.#version, String(transaction.startTs)];
+      const records = this.#recordsOf(edited, to);
+      for (const { key, value } of records) {
+        if (value === undefined) transaction.delete(key);
+        else transaction.put(key, value);
       }
-      if (edited.changes.length > 0) transaction.put(accountsVersionKey, Buffer.from(version, 'latin1'));
+      if (records.length > 0) transaction.put(accountsVersionKey, Buffer.from(to, 'latin1'));
+      const change: LastChange = { from, to, keys: records.map(({ key }) => key) };
+      if (records.length > 0 && records.length <= MAX_LISTED_KEYS)
+        transaction.put(LAST_CHANGE_KEY, Buffer.from(JSON.stringify(change)));
       await edited.writeLog?.(transaction);
-      return { edited, accounts, version };
+      return { edited, records, change };
     });
-    if (commitTs !== undefined && result.edited.changes.length > 0)
-      this.#adopt(result.accounts, result.version, commitTs);
+    // A reload during the commit may have seen the change already.
+    if (commitTs !== undefined && result.records.length > 0 && this.#version === result.change.from)
+      this.#applyChange(result.records, result.change.to, commitTs);
     return result.edited;
+  }
+
+  #recordsOf({ changes }: AccountEdit, version: string): readonly AccountRecord[] {
+    const final = new Map<string, Account | undefined>();
+    for (const [index, [name, account]] of changes.entries()) {
+      const exists = (final.has(name) ? final.get(name) : this.getByName(name)) !== undefined;
+      final.set(name, account === undefined || exists ? account : { id: `${version}.${index}`, ...account });
+    }
+    const hasGrantRecords = this.#features?.has('grant-records') === true;
+    return [...final].flatMap(([name, after]) =>
+      recordsOfChange(name, this.#accounts.get(name), after, hasGrantRecords),
+    );
   }
 }
 

@@ -147,7 +147,7 @@ export async function openServerContext(
   });
   resources.setConcurrencyLimit(globals.number('innodb_thread_concurrency'));
   const logs = new ServerLogs({ env, globals, status, version: announcedVersion.text, directory });
-  const accounts = await AccountStore.open(storage, settings);
+  const accounts = await AccountStore.open(storage, coordination.features, settings);
   accounts.hasLiteralDatabaseGrants = globals.number('partial_revokes') === 1;
   const deadlocks = new DeadlockLog({
     env,

@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { featuresAt, NEWEST_FEATURE_VERSION } from '../../../base/index.ts';
 import { type Account, AccountStore } from '../../../sql/schema/privilege/account-store.ts';
 import { Stores } from '../../tikv-lite/client/stores.ts';
 
 test('a change of an account keeps one that another gateway is committing', async () => {
   const stores = await Stores.open({ seed: 1, stores: 3 });
   const { world, cluster } = stores;
-  const open = () => world.settle(AccountStore.open(stores.client().storage));
+  const open = () => world.settle(AccountStore.open(stores.client().storage, featuresAt(NEWEST_FEATURE_VERSION)));
   const [first, second] = [await open(), await open()];
   const change = (store: AccountStore, fields: Partial<Account>) =>
     store.change(() => ({ changes: [['root@localhost', { ...store.get('root', 'localhost')!, ...fields }]] }));

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { realEnv } from '../../../base/index.ts';
+import { featuresAt, NEWEST_FEATURE_VERSION, realEnv } from '../../../base/index.ts';
 import { createUserText } from '../../../sql/schema/privilege/account-options.ts';
 import { AccountStore } from '../../../sql/schema/privilege/account-store.ts';
 import { addGrant, removeGrant, showGrantsLines } from '../../../sql/schema/privilege/grants.ts';
@@ -70,7 +70,7 @@ test('grants are added, merged, revoked and written like MySQL writes them', () 
 
 test('only root exists at first, and a second AccountStore on the same storage sees account changes', async () => {
   const { storage } = await openCluster();
-  const store = await AccountStore.open(storage);
+  const store = await AccountStore.open(storage, featuresAt(NEWEST_FEATURE_VERSION));
   assert.deepEqual(
     store.all().map(({ user, host }) => `${user}@${host}`),
     ['root@localhost'],
@@ -83,7 +83,7 @@ test('only root exists at first, and a second AccountStore on the same storage s
       ['app@10.%', { ...root, user: 'app', host: '10.%', locked: true }],
     ],
   }));
-  const other = await AccountStore.open(storage);
+  const other = await AccountStore.open(storage, featuresAt(NEWEST_FEATURE_VERSION));
   assert.equal((await other.match('app', '10.1.1.1'))?.host, '10.%');
   assert.equal((await other.match('app', 'localhost'))?.host, '%');
   await store.change(() => ({ changes: [['app@10.%', undefined]] }));

@@ -6,15 +6,7 @@
  * and the schema history are not restored.
  */
 
-import {
-  type DatabaseId,
-  defined,
-  type Key,
-  type KeyRange,
-  type KvPair,
-  keyOf,
-  prefixRange,
-} from '../../../../base/index.ts';
+import { type DatabaseId, defined, type Key, type KeyRange, type KvPair } from '../../../../base/index.ts';
 import { type DatabaseInfo, stableTableId, type TableInfo } from '../../../../engine/index.ts';
 import { rangeContains, type Transaction } from '../../../../tikv-lite/index.ts';
 import { decodeRecord, encodeRecord } from '../../../metadata/json-records.ts';
@@ -37,17 +29,14 @@ import { withTtlDisabled } from '../../../schema/catalog/table-ttl.ts';
 import { beginTableCopy, claimTableCopies } from '../../../schema/catalog/unfinished-changes.ts';
 import { definitionRanges } from '../../../schema/catalog/unlogged-definitions.ts';
 import { withNewPhysicalIds } from '../../../schema/partition/new-ranges.ts';
+import { accountRecordRanges } from '../../../schema/privilege/account-records.ts';
 import type { TableRowCount } from '../../../schema/statistics/table-count.ts';
 import type { RestoredTableMapping } from '../../../statement/backups.ts';
 import { withTriggerTable } from './recovery.ts';
 import { copyRestoredRows, type RowCopier, writeIdCounters } from './restored-tables.ts';
 
 /** The records in these ranges refer to no object by its id. They replace the cluster's own, such as its root account. */
-const REPLACED_RANGES: readonly KeyRange[] = [
-  ...definitionRanges,
-  rangeOfKey(mysqlVersionKey),
-  prefixRange(keyOf('mshoal:account:')),
-];
+const REPLACED_RANGES: readonly KeyRange[] = [...definitionRanges, rangeOfKey(mysqlVersionKey), ...accountRecordRanges];
 /** The lock is on a new id, so only the cleanup of interrupted changes can hold it. */
 const OWNER_LOCK_WAIT_MS = 60_000;
 
