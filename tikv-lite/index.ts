@@ -78,7 +78,7 @@ export { MemoryEngine } from './kv/memory-engine.ts';
 export { openLevelEngine } from './leveldb/level-engine.ts';
 export { listFileNames } from './leveldb/recovery/stored-files.ts';
 export type { RangeLock } from './mvcc/range-lock.ts';
-export { locksOfPage } from './mvcc/range-lock.ts';
+export { locksOfPage, rangeAround } from './mvcc/range-lock.ts';
 export {
   MAX_SESSION_SETTINGS_ID,
   type StatementOrder,

@@ -57,6 +57,12 @@ export function locksOfPage(range: KeyRange, pairs: readonly KvPair[], mode: Ran
   return locks.filter((lock) => lock.range.start !== lock.range.end);
 }
 
+/** Returns the smallest range that contains the keys, of which there must be at least one. */
+export function rangeAround(keys: readonly Key[]): KeyRange {
+  const start = keys.reduce((least, key) => (key < least ? key : least));
+  return { start, end: nextKey(keys.reduce((most, key) => (key > most ? key : most))) };
+}
+
 export function areInConflict(a: RangeLockMode, b: RangeLockMode): boolean {
   return a !== 'gap' && b !== 'gap' && (a === 'exclusive' || b === 'exclusive');
 }

@@ -23,6 +23,8 @@ export class InsertRun {
   added = 0;
   /** The uniqueness check is deferred to the commit. */
   claimsAtCommit = false;
+  /** `claimsAtCommit` is set once the statement has written many rows. */
+  defersWhenLarge = false;
   /** Set if some values are queries of their own. They may read the earlier rows, so each row is written at once. */
   evaluateSubquery: RowSubqueryEvaluator | undefined;
   /** Receives each stored row if the statement has RETURNING. */

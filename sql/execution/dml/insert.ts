@@ -80,7 +80,8 @@ export class InsertPlan {
     returned?.start(withEvaluation(context, evaluation));
     if (!this.#rowSubqueries.isEmpty)
       run.evaluateSubquery = this.#rowSubqueries.evaluator(withEvaluation(context, evaluation));
-    if (this.#boundInsert.rowCount > 0) this.#inserter.deferUniquenessCheck(run, this.#boundInsert.rowCount);
+    const { rowCount } = this.#boundInsert;
+    if (!this.#callsStoredPrograms) this.#inserter.deferUniquenessCheck(run, rowCount > 0 ? rowCount : undefined);
     for (const warning of this.#boundInsert.context.warnings) evaluation.warn(warning);
     if (this.#createSourceOperator === undefined)
       return this.#insert(run, () => this.#inserter.insert(run, this.#valuesRows(run)));

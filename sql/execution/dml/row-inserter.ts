@@ -3,7 +3,8 @@
  * ids, and skips, replaces or updates the rows that have the same unique keys.
  *
  * Uniqueness is checked in one of three ways:
- * - The first attempt of an autocommit INSERT defers the check to the commit.
+ * - The first attempt of an autocommit INSERT defers the check to the commit. One that is large or has a query locks its
+ *   first rows all the same, so that it reports the usual duplicates early.
  * - Other statements that only need to know that their keys are unused build a batch of rows and lock all its keys at
  *   once.
  * - All remaining statements lock the keys row by row. With remote stores, they predict the keys of the following rows
@@ -67,11 +68,10 @@ import { isIgnorable } from './write-outcome.ts';
 
 /** The number of rows that are built before their keys are locked in one batch. */
 const LOCK_BATCH_ROWS = 128;
-/**
- * The most keys for which the uniqueness check is deferred to a one-phase commit. A larger statement must lock its keys
- * as it goes.
- */
+/** The most keys for which the uniqueness check is deferred to a one-phase commit. */
 const MAX_DEFERRED_UNIQUE_KEYS = 49_152;
+/** Other statements defer the check after this many rows, which is too many for a one-phase commit. */
+const ROWS_BEFORE_DEFERRING = 8192;
 
 /** The rows of one call. Each is requested when it is processed, and again if the statement is retried. */
 export interface InsertRowSource {
@@ -246,18 +246,19 @@ export class RowInserter {
 
   /**
    * Defers the uniqueness check to the commit if possible, because duplicates are rare. If the commit finds one, the
-   * statement is retried with ordinary checks.
+   * statement is retried with ordinary checks. `rows` is undefined for the result of a query.
    */
-  deferUniquenessCheck(run: InsertRun, rows: number): void {
+  deferUniquenessCheck(run: InsertRun, rows: number | undefined): void {
     const { session } = run;
     const { writer } = this.#rowChanger;
     if (run.evaluateSubquery !== undefined) return;
     // A vector format is stored before the commit, and a duplicate row must not decide it.
     if (session.evaluation.session.firstVectorFormats !== undefined) return;
-    const isOnePhase = rows * (1 + writer.codec.indexes.length) <= MAX_DEFERRED_UNIQUE_KEYS;
+    const isOnePhase = rows !== undefined && rows * (1 + writer.codec.indexes.length) <= MAX_DEFERRED_UNIQUE_KEYS;
     const mayWait = session.statement.transaction.claimsAtCommit === true && !this.#handlesDuplicates();
-    run.claimsAtCommit =
-      isOnePhase && mayWait && this.#rowChanger.needsOnlyKeys(session) && writer.mayDeferUniqueCheck(session);
+    if (!mayWait || !this.#rowChanger.needsOnlyKeys(session) || !writer.mayDeferUniqueCheck(session)) return;
+    if (isOnePhase) run.claimsAtCommit = true;
+    else run.defersWhenLarge = true;
   }
 
   /** Returns whether the insert changes no other table, through triggers or cascades. */
@@ -364,7 +365,8 @@ export class RowInserter {
     });
   }
 
-  #locksInBatches({ session, claimsAtCommit, evaluateSubquery }: InsertRun): boolean {
+  #locksInBatches({ session, claimsAtCommit, defersWhenLarge, evaluateSubquery }: InsertRun): boolean {
+    if (defersWhenLarge) return true;
     if (evaluateSubquery !== undefined) return false;
     const { source, rowCount, replace } = this.#boundInsert;
     // LOAD DATA … IGNORE rarely meets a duplicate, so it uses batched locking, too.
@@ -413,10 +415,12 @@ export class RowInserter {
     if (published !== undefined) await published;
     // `advanceIfGreater` has to see every key, so the filter must not stop early.
     const areAscending = rows.filter((row) => this.#hasHighestKey(row)).length === rows.length;
-    const locked = areAscending ? rows.length : await writer.lockUniqueKeysAhead(run.session, rows);
+    run.claimsAtCommit ||= run.defersWhenLarge && run.added >= ROWS_BEFORE_DEFERRING;
+    const locked =
+      areAscending || run.claimsAtCommit ? rows.length : await writer.lockUniqueKeysAhead(run.session, rows);
     for (const { row, warnings } of batch.slice(0, locked)) {
       reportWarnings(warnings);
-      const written = writer.put(run.session, row);
+      const written = run.claimsAtCommit ? writer.putWithDeferredCheck(run.session, row) : writer.put(run.session, row);
       if (written !== undefined) await written;
       const returned = run.returned?.add(row.values);
       if (returned !== undefined) await returned;

@@ -22,6 +22,7 @@ import {
   locksOfPage,
   type RangeLock,
   type Reader,
+  rangeAround,
   type ScanFilter,
   type Scanner,
   type ScanOptions,
@@ -55,11 +56,6 @@ const RANGE_PREFETCH_KEYS = 64;
 export interface PrefetchedRange {
   readonly pairs: readonly KvPair[];
   readonly locks: readonly RangeLock[];
-}
-
-function rangeAround(keys: readonly Key[]): KeyRange {
-  const start = keys.reduce((least, key) => (key < least ? key : least));
-  return { start, end: nextKey(keys.reduce((most, key) => (key > most ? key : most))) };
 }
 
 export class LockingReader implements Reader {

@@ -189,8 +189,20 @@ export class TwoPhaseCommit implements HeartBeatSender {
       if (reply.kind === 'one-pc') return reply.commitTs;
       if (reply.kind === 'max-timestamp-not-synced') await this.#state.backOff.wait('max-timestamp', 'a new leader');
       else if (this.#state.shouldWaitForLocks(reply.errors)) await this.#state.resolveLocks(reply.errors);
-      else await this.#waitForRangeLock(reply.errors[0]!);
+      else if (!(await this.#removeLeftoverLocks(reply.errors))) await this.#waitForRangeLock(reply.errors[0]!);
     }
+  }
+
+  /**
+   * Unlocked inserts do not wait for locks. A large transaction is costly to repeat, so it removes those of transactions
+   * that have ended. Returns whether that has removed all obstacles.
+   */
+  async #removeLeftoverLocks(errors: readonly KeyError[]): Promise<boolean> {
+    const locks = errors.flatMap((error) => (error.kind === 'key-is-locked' ? [error.lock] : []));
+    if (locks.length === 0 || this.#state.large === undefined) return false;
+    if (!(await this.#state.context.resolver.resolveForWrite(locks))) return false;
+    await this.#state.backOff.afterResolvedLock(locks[0]!);
+    return true;
   }
 
   /**

@@ -14,9 +14,10 @@ import {
   type Ts,
   type ValueOrPromise,
 } from '../../../base/index.ts';
-import type { AttachedIntents } from '../../mvcc/range-lock.ts';
+import { type AttachedIntents, rangeAround } from '../../mvcc/range-lock.ts';
 import type { OkOrFailed, PessimisticLockReply, RegionService } from '../../txn/region-service.ts';
 import { type ClientContext, newBackOff } from '../client-context.ts';
+import { MAX_SMALL_TRANSACTION_KEYS } from '../commit/commit-plan.ts';
 import { isRetryable, keyFailure, keyOf, regionFailure, requestMayHaveExecuted } from '../failures.ts';
 import { ageMsOf, type HeartBeatSender, type TransactionStart } from '../heart-beats.ts';
 import type { Membuffer } from '../membuffer.ts';
@@ -172,6 +173,7 @@ export class KeyLocks implements LockPrefetcher {
     };
     this.advanceForUpdateTs(options.forUpdateTs);
     if (this.#transaction.mode === 'optimistic') return this.#lockOptimistically(locking);
+    if (this.#isCoveredByRangeLock(keys, options)) return { locked: keys, values: NO_VALUES };
     const maxUnbatched = keys.length > 1 && this.#context.router.prefersBatches ? 1 : MAX_UNBATCHED_LOCK_KEYS;
     const done =
       keys.length > maxUnbatched && mayLockInBatch(options)
@@ -179,6 +181,18 @@ export class KeyLocks implements LockPrefetcher {
         : this.#lockKeysFromIndex(locking, 0);
     const shared = this.#shared;
     return shared === undefined || locking.readers === undefined ? done : chain(done, () => shared.join(locking));
+  }
+
+  /**
+   * An exclusive range lock keeps other transactions from locking or writing its keys, just as key locks would. A large
+   * transaction therefore does without those. A small one takes them, because its commit protocols rely on them.
+   */
+  #isCoveredByRangeLock(keys: readonly Key[], { forUpdateTs, returnValues, shouldNotExist }: LockOptions): boolean {
+    if ((this.#locked?.size ?? 0) <= MAX_SMALL_TRANSACTION_KEYS || !this.#context.traits.hasRangeLocks) return false;
+    if (keys.length === 0 || returnValues === true || shouldNotExist === true || this.#tentative !== undefined)
+      return false;
+    const sinceTs = this.#owner.openRangeLocks().held.unchangedSinceTs({ range: rangeAround(keys), mode: 'exclusive' });
+    return sinceTs !== undefined && sinceTs <= forUpdateTs;
   }
 
   /**
