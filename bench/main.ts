@@ -39,6 +39,7 @@ import { runRaft } from './raft/main.ts';
 import { runReplicaBench } from './replica/main.ts';
 import { runReplication } from './replication/main.ts';
 import { runRpc } from './rpc/main.ts';
+import { runScaling } from './scaling/main.ts';
 import { runSchemaChanges } from './schema-changes/main.ts';
 import { runStatements } from './statements/main.ts';
 import { runTenants } from './tenants/main.ts';
@@ -88,6 +89,7 @@ const benchmarks: Readonly<Record<string, (argv: readonly string[]) => Promise<n
   rpc: runRpc,
   capacity: runCapacity,
   statements: runStatements,
+  scaling: runScaling,
   'schema-changes': runSchemaChanges,
   'slow-reads': runSlowReads,
   steady: runSteady,
