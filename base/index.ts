@@ -51,7 +51,7 @@ export { flatMap } from './collections/flat-map.ts';
 export { Heap } from './collections/heap.ts';
 export { LruCache } from './collections/lru-cache.ts';
 export { memoized } from './collections/memoized.ts';
-export { appendTo, groupBy } from './collections/multimap.ts';
+export { appendTo, findDuplicate, groupBy } from './collections/multimap.ts';
 export { PersistentMap } from './collections/persistent-map.ts';
 export { sum } from './collections/sum.ts';
 export { loadConfig } from './config.ts';
@@ -188,7 +188,15 @@ export { retry } from './retry.ts';
 export { BatchSizer } from './scheduler/batch-sizer.ts';
 export { SchedulingGroup } from './scheduler/fair-queue.ts';
 export { withScheduler } from './scheduler/scheduler.ts';
-export { forEachInSteps, mapInSteps, runInSlices, runSteps, runToCompletion, type Steps } from './scheduler/steps.ts';
+export {
+  forEachInSteps,
+  mapInSteps,
+  mapSteps,
+  runInSlices,
+  runSteps,
+  runToCompletion,
+  type Steps,
+} from './scheduler/steps.ts';
 export {
   type Deadline,
   isKilled,

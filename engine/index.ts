@@ -219,7 +219,7 @@ export { isNumeric, isTemporal, isTextual } from './expression/functions/type-gr
 export { isMetricName, isVectorFunction } from './expression/functions/vector.ts';
 export { type GroupKey, groupKeyOf } from './expression/group-key.ts';
 export type { CipherRequest, HostCodecs, KeyDerivation } from './expression/host-codecs.ts';
-export { insertArrayElement, mergePatch, putJson, removeJson } from './expression/json/change-json.ts';
+export { JsonEditor, mergePatch } from './expression/json/change-json.ts';
 export { compareJson } from './expression/json/compare-json.ts';
 export { parseJsonPath } from './expression/json/json-path.ts';
 export { parseJsonText, tryParseJson } from './expression/json/parse-json.ts';
@@ -380,6 +380,7 @@ export {
   type JsonTemporal,
   jsonObject,
 } from './types/json.ts';
+export { findMember } from './types/members.ts';
 export { doubleCastText, doubleText, fixedPointText, floatCastText, floatText } from './types/number-text.ts';
 export { correctlyRoundedPower } from './types/power.ts';
 export { MAX_TIME_MICROS, parseTime, timeFromNumber, timeText } from './types/time-value.ts';

@@ -20,7 +20,8 @@ import type {
   QueryExpression,
 } from './ast.ts';
 import { FunctionParser } from './function-parser.ts';
-import { misplacedInto, syntaxError } from './syntax-error.ts';
+import { MAX_NESTING } from './limits.ts';
+import { misplacedInto, nestingTooDeep, syntaxError } from './syntax-error.ts';
 import { TOKEN } from './tokens.ts';
 import { plainCast } from './type-parser.ts';
 
@@ -508,7 +509,7 @@ export abstract class ExpressionParser extends FunctionParser {
     const { symbols } = this.tokens;
     if (symbols[open] !== '(') return false;
     let inner = open + 1;
-    while (symbols[inner] === '(') inner++;
+    while (symbols[inner] === '(') if (++inner - open > MAX_NESTING + 1) throw nestingTooDeep();
     if (!this.#beginsQuery(inner)) return false;
     for (let i = inner - 1; i > open; i--) {
       const close = this.closingParenthesisOf(i);

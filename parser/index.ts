@@ -10,6 +10,7 @@ export { digestText } from './digest.ts';
 export { STREAM_END_MARKER } from './dml-parser.ts';
 export { flashbackTarget } from './flashback-target.ts';
 export { KEYWORD_FUNCTIONS, NONRESERVED_WORDS, RESERVED_WORDS } from './keywords.ts';
+export { MAX_JOINED_TABLES } from './limits.ts';
 export { SqlListEditor } from './list-editor.ts';
 export { isLeafKind, isLiteral, isLiteralKind } from './literals.ts';
 export { withLowerCaseTableNames } from './lower-case-names.ts';

@@ -6,6 +6,11 @@
  */
 export const MAX_NESTING = 250;
 
+/** The maximum number of tables in one FROM clause (error 1116). MySQL allows 61. */
+export const MAX_JOINED_TABLES = 512;
+/** A chain of joins is a left-deep tree, and so many of them take the stack of one level of nesting. */
+export const JOINS_PER_LEVEL = 3;
+
 /** The maximum number of set operations on one level, which form a left-deep tree (error 1436). */
 export const MAX_SET_OPERATIONS = 500;
 /**

@@ -33,7 +33,7 @@ import type {
 } from './ast.ts';
 import { ExpressionParser } from './expression-parser.ts';
 import { parseHints } from './hint-text.ts';
-import { MAX_SET_OPERATIONS, UNION_GROUP_SIZE } from './limits.ts';
+import { JOINS_PER_LEVEL, MAX_JOINED_TABLES, MAX_SET_OPERATIONS, UNION_GROUP_SIZE } from './limits.ts';
 import { concatenateGroupingSets, crossProductOfSets, cubeSets, rollupSets } from './query/grouping-sets.ts';
 import { JoinChain, type JoinOperator, joinOf } from './query/join-chain.ts';
 import { isSameUnion } from './query/unions.ts';
@@ -482,7 +482,8 @@ export class QueryParser extends ExpressionParser {
       const followsFull = this.is('JOIN') && this.peekIs(-1, 'FULL') && !this.peekIs(-2, 'AS');
       const operator = this.#parseJoinOperator();
       if (operator === undefined) break;
-      this.enterNesting();
+      if (chain.joins + 1 >= MAX_JOINED_TABLES) throw sqlErrors.tooManyTables(MAX_JOINED_TABLES);
+      if (chain.joins % JOINS_PER_LEVEL === 0) this.enterNesting();
       table = this.#parseTableFactor();
       chain.push(operator, table, this.end);
       while (chain.hasOpenJoin) {
@@ -498,7 +499,7 @@ export class QueryParser extends ExpressionParser {
         } else break;
       }
     }
-    for (let i = 0; i < chain.joins; i++) this.leaveNesting();
+    for (let i = 0; i < chain.joins; i += JOINS_PER_LEVEL) this.leaveNesting();
     if (!chain.isComplete) throw this.unexpected();
     return chain.finish();
   }

@@ -12,3 +12,9 @@ export function groupBy<K, V>(values: Iterable<V>, keyOf: (value: V) => K): Map<
   for (const value of values) appendTo(groups, keyOf(value), value);
   return groups;
 }
+
+/** Returns the first item that has the key of an earlier one. */
+export function findDuplicate<T>(items: readonly T[], keyOf: (item: T) => unknown): T | undefined {
+  const keys = new Set<unknown>();
+  return items.find((item, at) => keys.add(keyOf(item)).size <= at);
+}

@@ -1,15 +1,7 @@
 /** Decodes the partial JSON updates that MySQL logs with binlog_row_value_options = PARTIAL_JSON. */
 
 import { ByteReader } from '../../base/index.ts';
-import {
-  decodeMysqlJson,
-  insertArrayElement,
-  Json,
-  type JsonNode,
-  parseJsonPath,
-  putJson,
-  removeJson,
-} from '../../engine/index.ts';
+import { decodeMysqlJson, Json, JsonEditor, type JsonNode, parseJsonPath } from '../../engine/index.ts';
 import { DamagedLog } from './event-reader.ts';
 import { readPackedInteger } from './table-reader.ts';
 
@@ -26,10 +18,12 @@ export function readJsonDiffs(row: ByteReader): (before: Json) => Json {
 function readDiff(reader: ByteReader): (root: JsonNode) => JsonNode {
   const operation = reader.u8();
   const { legs } = parseJsonPath(reader.utf8(readPackedInteger(reader)));
-  if (operation === OPERATION.remove) return (root) => removeJson(root, legs);
+  if (operation === OPERATION.remove) return (root) => new JsonEditor(root).remove(legs).finish();
   const value = decodeMysqlJson(reader.bytes(readPackedInteger(reader))).root;
-  if (operation === OPERATION.replace) return (root) => putJson(root, legs, value, 'replace');
+  if (operation === OPERATION.replace) return (root) => new JsonEditor(root).put(legs, value, 'replace').finish();
   if (operation !== OPERATION.insert) throw new DamagedLog(`unknown operation ${operation} in a partial JSON update`);
   return (root) =>
-    legs.at(-1)?.kind === 'cell' ? insertArrayElement(root, legs, value) : putJson(root, legs, value, 'insert');
+    legs.at(-1)?.kind === 'cell'
+      ? new JsonEditor(root).insertElement(legs, value).finish()
+      : new JsonEditor(root).put(legs, value, 'insert').finish();
 }

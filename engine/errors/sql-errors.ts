@@ -143,6 +143,8 @@ export const sqlErrors = {
   autoConvert: (column: string, from: string, to: string) =>
     generalError(1246, `Converting column '${column}' from ${from} to ${to}`),
   tooLongFieldValue: (column: string) => generalError(3505, `Too long enumeration/set value for column ${column}.`),
+  tooBigEnum: (column: string) => generalError(3504, `Too many enumeration values for column ${column}.`),
+  tooManyWindows: (count: number, limit: number) => generalError(4086, `Too many windows in SELECT: ${count}. Maximum allowed is ${limit}. Use named windows to share windows between window functions.`),
   tooBigSet: (column: string) => generalError(1097, `Too many strings for column ${column} and SET`),
   blobCantHaveDefault: (column: string) =>
     error(1101, '42000', `BLOB, TEXT, GEOMETRY or JSON column '${column}' can't have a default value`),
@@ -168,6 +170,8 @@ export const sqlErrors = {
   tableMustHaveColumns: () => error(1113, '42000', 'A table must have at least 1 column'),
   recordFileFull: (table: string) => generalError(1114, `The table '${table}' is full`),
   unknownCharacterSet: (name: string) => error(1115, '42000', `Unknown character set: '${clip(name, 64)}'`),
+  tooManyTables: (limit: number) => generalError(1116, `Too many tables; Shoal can only use ${limit} tables in a join`),
+  tooManyJoinedColumns: () => generalError(1116, 'Too many tables; the joins of the statement have too many columns'),
   tooManyFields: () => generalError(1117, 'Too many columns'),
   tooBigRowSize: (maxBytes: number) =>
     error(

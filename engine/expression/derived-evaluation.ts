@@ -136,6 +136,14 @@ class OverridingEvaluationContext implements EvaluationContext {
     return this.#base.yieldIfDue?.();
   }
 
+  beforeCallOnHugeValue(): void {
+    this.#base.beforeCallOnHugeValue?.();
+  }
+
+  afterCallOnLongValues(startMicros: number): void {
+    this.#base.afterCallOnLongValues?.(startMicros);
+  }
+
   beforeLongCall(step?: ResumableCallStep): void {
     this.#base.beforeLongCall?.(step);
   }

@@ -1,7 +1,10 @@
 /** Detects expressions that may be too slow, or whose results may be too large, to evaluate for a whole batch at once. */
 
+import { type Datum } from '../types/datum.ts';
 import { type FieldType, isStringOrBytes } from '../types/field-type.ts';
 import { TARGET_BATCH_BYTES } from '../vector/row-store.ts';
+import type { CompiledNode } from './compiled-node.ts';
+import type { EvaluationContext } from './evaluation-context.ts';
 import type { CallExpression, Expression } from './expression.ts';
 import { functionTraits } from './registry.ts';
 
@@ -27,11 +30,19 @@ export function mayTakeLong(expression: Expression): boolean {
       operands > SLOW_OPERAND_COUNT ||
       functionTraits(part.name).duration === 'pattern' ||
       part.args.some(mayBeLongValue) ||
+      hasLongLikePattern(part) ||
       expandsToLongValue(part);
     return true;
   };
   readsRow(expression);
   return isSlow;
+}
+
+/** LIKE may compare each character of the pattern with each of the text. */
+function hasLongLikePattern({ name, args: [text, pattern] }: CallExpression): boolean {
+  if (name !== 'like' || text === undefined || pattern === undefined) return false;
+  const lengthOf = ({ type }: Expression): number => (type.length < 0 ? SLOW_VALUE_LENGTH : type.length);
+  return lengthOf(pattern) > SHORT_RESULT_LENGTH && lengthOf(text) > SHORT_RESULT_LENGTH;
 }
 
 /** Returns the number of rows for which the results fill a batch, or undefined if any batch is small enough. */
@@ -65,4 +76,56 @@ function mayBeLongValue(expression: Expression): boolean {
 function allowsLongValues(type: FieldType): boolean {
   if (type.class === 'json') return true;
   return isStringOrBytes(type) && (type.length < 0 || type.length >= SLOW_VALUE_LENGTH);
+}
+
+/** Comparisons, casts and conditionals, which do little with a long value. */
+const QUICK_FUNCTION = /^(?:\W|is |(?:in|if|ifnull|case|coalesce|cast|to json)$)/;
+
+/**
+ * One row cannot be split into smaller batches, but its calls on long values may add up to minutes. This reports their
+ * time to the statement, which can then go on in a helper process.
+ */
+export function withTimeReports({ name, args, type }: CallExpression, node: CompiledNode): CompiledNode {
+  if (!(isLarge(type) || args.some((arg) => isLarge(arg.type))) || QUICK_FUNCTION.test(name)) return node;
+  const reporting =
+    <Input, Result>(evaluate: (input: Input, context: EvaluationContext) => Result) =>
+    (input: Input, context: EvaluationContext): Result => {
+      if (context.afterCallOnLongValues === undefined) return evaluate(input, context);
+      const startMicros = context.currentMicros();
+      const result = evaluate(input, context);
+      context.afterCallOnLongValues(startMicros);
+      return result;
+    };
+  return { ...node, row: reporting(node.row), values: reporting(node.values) };
+}
+
+/** From this length on, a function that loops over the characters of a value takes about a tenth of a second. */
+const HUGE_VALUE_LENGTH = 4 * 1024 * 1024;
+/** These hardly look at their arguments, or do so in native code. */
+const COPYING_FUNCTION = /^(?:\W|is |(?:in|if|ifnull|case|coalesce|(?:octet_|bit_)?length|left|right|substr(?:ing)?|concat(?:_ws)?|repeat|md5|sha\d?|crc32)$)/;
+
+/** Wraps an argument of a call, so that the statement can move to a helper process before the call gets a huge value. */
+export function withLengthCheck({ name, type }: CallExpression, argument: CompiledNode): CompiledNode {
+  if (!isLarge(argument.type) || argument.type.class === 'json' || COPYING_FUNCTION.test(name)) return argument;
+  if (name === 'cast' && type.class !== 'json') return argument;
+  const isHuge = (value: Datum): boolean => value !== null && (value as string).length > HUGE_VALUE_LENGTH;
+  return {
+    ...argument,
+    plainColumn: undefined,
+    row: (row, context) => {
+      const value = argument.row(row, context);
+      if (isHuge(value)) context.beforeCallOnHugeValue?.();
+      return value;
+    },
+    values: (batch, context) => {
+      const values = argument.values(batch, context);
+      if (values.some(isHuge)) context.beforeCallOnHugeValue?.();
+      return values;
+    },
+  };
+}
+
+/** Unlike `allowsLongValues`, this leaves out the VARCHAR of a placeholder, which is common and nearly always short. */
+function isLarge(type: FieldType): boolean {
+  return allowsLongValues(type) && type.length !== SLOW_VALUE_LENGTH;
 }

@@ -119,8 +119,7 @@ export class GtidSet {
 
   minus(other: GtidSet): GtidSet {
     const left = new Map<string, readonly Interval[]>();
-    for (const [source, runs] of this.#intervals)
-      left.set(source, (other.#intervals.get(source) ?? []).reduce(subtractInterval, runs));
+    for (const [source, runs] of this.#intervals) left.set(source, subtract(runs, other.#intervals.get(source) ?? []));
     return GtidSet.#from(left);
   }
 
@@ -227,12 +226,17 @@ function merge(runs: readonly Interval[]): readonly Interval[] {
   return merged;
 }
 
-function subtractInterval(runs: readonly Interval[], [first, last]: Interval): readonly Interval[] {
-  return runs.flatMap((run): Interval[] => {
-    if (last < run[0] || first > run[1]) return [run];
-    const rest: Interval[] = [];
-    if (run[0] < first) rest.push([run[0], first - 1n]);
-    if (run[1] > last) rest.push([last + 1n, run[1]]);
-    return rest;
-  });
+/** Both lists are sorted, and their intervals do not overlap. */
+function subtract(runs: readonly Interval[], removed: readonly Interval[]): readonly Interval[] {
+  const rest: Interval[] = [];
+  let at = 0;
+  for (let [first, last] of runs) {
+    for (let cut = removed[at]; cut !== undefined && cut[0] <= last; cut = removed[++at]) {
+      if (cut[0] > first) rest.push([first, cut[0] - 1n]);
+      if (cut[1] >= first) first = cut[1] + 1n;
+      if (cut[1] > last) break;
+    }
+    if (first <= last) rest.push([first, last]);
+  }
+  return rest;
 }

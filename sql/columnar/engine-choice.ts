@@ -3,7 +3,7 @@
  * precedence. Otherwise, the plan with the lower cost is taken.
  */
 
-import { flatMap } from '../../base/index.ts';
+import { flatMap, type Steps } from '../../base/index.ts';
 import { sqlErrors, type TableInfo } from '../../engine/index.ts';
 import { isTemporaryTable } from '../metadata/temporary-ids.ts';
 import type { PreparedPlan, PreparedQuery } from '../planning/binder/prepare-query.ts';
@@ -28,18 +28,18 @@ export interface EngineChoiceInput {
   readonly copies: AvailableReplicas;
   tableRows(tableId: number): number;
   /** Plans the same query on the columnar replicas that are ready. */
-  overColumns(): PreparedQuery;
+  overColumns(): Steps<PreparedQuery>;
 }
 
 /** Chooses for a session that allows both engines. */
-export function chooseEngine({ plan, copies, tableRows, overColumns }: EngineChoiceInput): PreparedQuery {
+export function* chooseEngine({ plan, copies, tableRows, overColumns }: EngineChoiceInput): Steps<PreparedQuery> {
   const plans = planAndSubqueries(plan);
   const hasReplica = flatMap(plans, tablesOf).some((table) => !isTemporaryTable(table) && copies.isReady(table.id));
   if (!hasReplica || plan.context.locksRows || plans.some(hasColumnarScan) || !mayGainFromReplicas(plan, tableRows))
     return plan;
   // These indexes also decide which rows are returned, or in which order.
   if (plans.some((one) => usesVectorIndex(one) || usesFullTextSearch(one))) return plan;
-  const columnar = overColumns();
+  const columnar = yield* overColumns();
   const isCheaper =
     planAndSubqueries(columnar).some(hasColumnarScan) && queryCost(columnar, tableRows) < queryCost(plan, tableRows);
   return isCheaper ? { ...columnar, rowStorePlan: plan } : plan;

@@ -3,7 +3,7 @@
  * Commands such as SET, SHOW, transaction control and account statements have no plan.
  */
 
-import { defined, runToCompletion, type Steps, type TableId, type Ts } from '../../base/index.ts';
+import { defined, type Steps, type TableId, type Ts } from '../../base/index.ts';
 import {
   type FieldType,
   generatesIds,
@@ -43,12 +43,7 @@ import type { PlanEnvironment } from '../planning/binder/bind-context.ts';
 import { type BoundInsert, bindInsert, bindLoad, type LoadOptions } from '../planning/binder/bind-insert.ts';
 import { type BoundWrite, bindDelete, bindUpdate } from '../planning/binder/bind-write.ts';
 import { lockedTables } from '../planning/binder/prelocked-tables.ts';
-import {
-  type PreparedPlan,
-  type PreparedQuery,
-  prepareQuery,
-  prepareQueryYielding,
-} from '../planning/binder/prepare-query.ts';
+import { type PreparedPlan, type PreparedQuery, prepareQuery } from '../planning/binder/prepare-query.ts';
 import { originOf } from '../planning/binder/result-columns.ts';
 import { rowBinder } from '../planning/binder/table-expression.ts';
 import { readEngines } from '../planning/plan/read-engines.ts';
@@ -94,10 +89,10 @@ function withReplanCheck(plan: ExecutablePlan, values: StatementPlanValues): Exe
 }
 
 /** Returns the query by which UPDATE or DELETE finds its rows, for EXPLAIN. */
-function rowSourcePlanOfDml(statement: Statement, environment: PlanEnvironment): PreparedPlan | undefined {
-  if (statement.kind === 'update') return runToCompletion(bindUpdate(statement, environment)).plan;
-  if (statement.kind === 'insert') return runToCompletion(bindInsert(statement, environment)).source;
-  return statement.kind === 'delete' ? runToCompletion(bindDelete(statement, environment)).plan : undefined;
+function* rowSourcePlanOfDml(statement: Statement, environment: PlanEnvironment): Steps<PreparedPlan | undefined> {
+  if (statement.kind === 'update') return (yield* bindUpdate(statement, environment)).plan;
+  if (statement.kind === 'insert') return (yield* bindInsert(statement, environment)).source;
+  return statement.kind === 'delete' ? (yield* bindDelete(statement, environment)).plan : undefined;
 }
 
 export class SqlPlanner implements StatementPlanner {
@@ -235,7 +230,7 @@ export class SqlPlanner implements StatementPlanner {
   }
 
   /** Throws error 1235 for a command, which has no plan. `source` is the UTF-8 text that spans refer to. */
-  *planInSteps(statement: Statement, source: Uint8Array, request: PlanRequest): Steps<ExecutablePlan> {
+  *plan(statement: Statement, source: Uint8Array, request: PlanRequest): Steps<ExecutablePlan> {
     if (!CACHEABLE_KINDS.has(statement.kind) || 'past' in request)
       return yield* this.#planWithSchema(statement, source, request, this.schema());
     const dependencies = new RecordedLookups(this);
@@ -358,7 +353,7 @@ export class SqlPlanner implements StatementPlanner {
         if (statement.target.kind !== 'statement') return undefined;
         const explained = statement.target.statement;
         return explainPlan(statement, yield* this.#tryPlan(explained, source, request, catalog), {
-          source: rowSourcePlanOfDml(explained, { ...environment, needs: [] }),
+          source: yield* rowSourcePlanOfDml(explained, { ...environment, needs: [] }),
           sessionFormat: String(environment.variable('session', 'explain_format').value),
           queryText: () => (explained.kind === 'query' ? queryTextForExplain(explained, environment) : undefined),
         });
@@ -399,14 +394,14 @@ export class SqlPlanner implements StatementPlanner {
       isColumnar: environment.hasColumns,
     });
     if (engines.columns && !engines.rows) {
-      const plan = yield* prepareQueryYielding(query, { ...overColumns(), readsOnlyColumns: true });
+      const plan = yield* prepareQuery(query, { ...overColumns(), readsOnlyColumns: true });
       requireColumnarPlan(plan, available);
       return plan;
     }
     const needs = [...environment.needs];
-    const plan = yield* prepareQueryYielding(query, environment);
+    const plan = yield* prepareQuery(query, environment);
     if (!engines.columns) return plan;
-    return chooseEngine({
+    return yield* chooseEngine({
       plan,
       copies: available,
       tableRows: (tableId) => this.catalog.statistics.rows(tableId) ?? 0,
@@ -535,14 +530,13 @@ export class SqlPlanner implements StatementPlanner {
     return wanted === 'ON' || (wanted !== 'OFF' && this.catalog.storage.pushesDown === true);
   }
 
-  /** Throws error 1235 for a command, which has no plan. */
-  plan(statement: Statement, source: Uint8Array, request: PlanRequest): ExecutablePlan {
-    return runToCompletion(this.planInSteps(statement, source, request));
-  }
-
-  /** Throws error 1235. */
-  planAt(statement: Statement, source: Uint8Array, request: PlanRequest, schema: CatalogSnapshot): ExecutablePlan {
-    return runToCompletion(this.withSchema(schema).#planWithSchema(statement, source, request, schema));
+  planAt(
+    statement: Statement,
+    source: Uint8Array,
+    request: PlanRequest,
+    schema: CatalogSnapshot,
+  ): Steps<ExecutablePlan> {
+    return this.withSchema(schema).#planWithSchema(statement, source, request, schema);
   }
 
   planBehind(
@@ -550,10 +544,10 @@ export class SqlPlanner implements StatementPlanner {
     source: Uint8Array,
     request: PlanRequest,
     transaction: OlderSnapshotTransaction,
-  ): ExecutablePlan {
+  ): Steps<ExecutablePlan> {
     const stored = this.schemaBehind(transaction);
     const schema = this.#temporaryTables?.over(stored) ?? stored;
-    return runToCompletion(this.#planWithSchema(statement, source, request, schema));
+    return this.#planWithSchema(statement, source, request, schema);
   }
 
   schemaBehind({ pinned, hasRead, duplicates, owner }: OlderSnapshotTransaction): CatalogSnapshot {

@@ -43,6 +43,7 @@ export class QueryOffloader implements PlanOffload {
     const mustGo = isAlone || this.#settings.isForced;
     if (!mustGo && !this.#isHeavy(plan, run.parameters)) {
       run.longCalls = 'move';
+      run.hasLargeHelper = this.#settings.takesHeavyQueries;
       return undefined;
     }
     const relay = offloadedQueryFactory({ plan, run, session, writer });

@@ -64,6 +64,11 @@ export class StatementFrame implements MemoryTracker {
     return (this.parent ?? this.#task).yieldIfDue();
   }
 
+  /** The number of times that the statement has yielded. */
+  get timeSlices(): number {
+    return this.parent?.timeSlices ?? this.#task.slices;
+  }
+
   checkInterrupted(): void {
     this.#host.checkKilled();
     for (let frame: StatementFrame | undefined = this; frame !== undefined; frame = frame.parent) {

@@ -24,7 +24,7 @@ import * as bindingLimits from '../../sql/session/plan-bindings/limits.ts';
 import { MAX_PREPARED_STATEMENTS } from '../../sql/session/plan-cache/limits.ts';
 import { MAX_BATCH_TRANSACTIONS } from '../../sql/session/replication/limits.ts';
 import * as groupLimits from '../../sql/session/resource-groups/limits.ts';
-import { MAX_PREPARED_XA_TRANSACTIONS } from '../../sql/session/state/limits.ts';
+import { MAX_PREPARED_XA_TRANSACTIONS, MAX_SAVEPOINTS } from '../../sql/session/state/limits.ts';
 import { MAX_VECTOR_CANDIDATES } from '../../sql/statement/limits.ts';
 import { MAX_REMOTE_VALUE_BYTES, MAX_VALUE_BYTES } from '../../tikv-lite/client/storage.ts';
 import { MANUAL_PAGES, read, TOPIC_PAGES } from './pages.ts';
@@ -55,6 +55,8 @@ test('the limits in the manual are those of the code', () => {
       `Partitions of a table | ${n(MAX_PARTITIONS)} |`,
       `constraint name | ${MAX_NAME_LENGTH} characters`,
       `file | ${MAX_FILE_ROW_BYTES / MIB} MiB`,
+      `\`FROM\` clause | ${parserLimits.MAX_JOINED_TABLES}.`,
+      `Savepoints in a transaction | ${n(MAX_SAVEPOINTS)} |`,
       `subqueries | ${parserLimits.MAX_NESTING} levels`,
       `\`IF\` | ${n(parserLimits.MAX_IF_CHAIN)} levels`,
       `set operations | ${parserLimits.MAX_SET_OPERATIONS},`,

@@ -121,7 +121,7 @@ test('deep nesting is an SqlError, never an overflowing stack', () => {
   }
   assert.equal(failure(`SELECT * FROM ${'('.repeat(2_000)}t${')'.repeat(2_000)}`).errno, 1436);
   assert.equal(failure(`SELECT 1 ${'UNION SELECT 1 '.repeat(100_000)}`).errno, 1436);
-  assert.equal(failure(`SELECT * FROM t ${'JOIN t '.repeat(100_000)}`).errno, 1436);
+  assert.equal(failure(`SELECT * FROM t ${'JOIN t '.repeat(100_000)}`).errno, 1116);
   assert.equal(failure(`SELECT 1 ${'+ 1'.repeat(100_000)}`).errno, 1436);
 });
 

@@ -7,6 +7,7 @@ import { DateTime } from '../../types/date-time.ts';
 import { canonicalInt, type Datum, type NonNullDatum } from '../../types/datum.ts';
 import { Decimal, parseDecimalPrefix } from '../../types/decimal.ts';
 import type { FieldType } from '../../types/field-type.ts';
+import { findMember } from '../../types/members.ts';
 import { restIsSpace } from '../../types/number-parse.ts';
 import { intOfBytes } from '../cast/cast.ts';
 import { valueFormatterOf } from '../cast/text-of.ts';
@@ -177,10 +178,8 @@ function reportDataTruncated(site: AssignmentSite): void {
 }
 
 /** Returns the 1-based index of a member, or 0 if there is none. */
-function findEnumOrSetMember(text: string, type: FieldType): number {
-  const exact = type.elements.indexOf(text);
-  if (exact >= 0) return exact + 1;
-  return type.elements.findIndex((element) => type.collation.compare(element, text) === 0) + 1;
+function findEnumOrSetMember(text: string, { elements, collation }: FieldType): number {
+  return findMember(elements, text) || findMember(elements, text, collation);
 }
 
 export function assignSet(from: FieldType, to: FieldType): Assignment {

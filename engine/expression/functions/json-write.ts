@@ -6,15 +6,7 @@ import { Json, type JsonNode, jsonObject } from '../../types/json.ts';
 import { quoteJson } from '../../types/json-text.ts';
 import type { FunctionDefinition, ResolvedResultType } from '../definition.ts';
 import type { Expression } from '../expression.ts';
-import {
-  appendJson,
-  type ChangeMode,
-  insertArrayElement,
-  mergePatch,
-  mergePreserving,
-  putJson,
-  removeJson,
-} from '../json/change-json.ts';
+import { type ChangeMode, JsonEditor, mergePatch, mergePreserving } from '../json/change-json.ts';
 import type { JsonPath, PathLeg } from '../json/json-path.ts';
 import { textLength } from '../result-types.ts';
 import {
@@ -81,11 +73,10 @@ function legsWithoutWildcards(path: JsonPath): readonly PathLeg[] {
 const pathValueArgumentRole = (index: number): JsonArgumentRole =>
   index === 0 ? 'document' : index % 2 === 1 ? 'path' : 'value';
 
+type PathChange = (editor: JsonEditor, legs: readonly PathLeg[], value: JsonNode) => void;
+
 /** Defines a function of a document and (path, value) pairs. It returns NULL if the document or a path is NULL. */
-function definePathValueFunction(
-  name: string,
-  change: (root: JsonNode, legs: readonly PathLeg[], value: JsonNode) => JsonNode,
-): FunctionDefinition {
+function definePathValueFunction(name: string, change: PathChange): FunctionDefinition {
   return jsonFunction({
     name,
     minArgs: 3,
@@ -93,19 +84,20 @@ function definePathValueFunction(
     result: (args) => resultTypeForPairedArguments(name, args.length - 1),
     acceptsNull: true,
     evaluate: (args) => {
-      let root = args.node(0);
+      const root = args.node(0);
+      const editor = root === undefined ? undefined : new JsonEditor(root);
       for (let i = 1; i < args.count; i += 2) {
         const path = args.path(i);
-        if (root === undefined || path === undefined) return null;
-        root = change(root, legsWithoutWildcards(path), args.node(i + 1) ?? null);
+        if (editor === undefined || path === undefined) return null;
+        change(editor, legsWithoutWildcards(path), args.node(i + 1) ?? null);
       }
-      return toJsonDatum(root);
+      return toJsonDatum(editor?.finish());
     },
   });
 }
 
-function pathWriter(mode: ChangeMode): (root: JsonNode, legs: readonly PathLeg[], value: JsonNode) => JsonNode {
-  return (root, legs, value) => putJson(root, legs, value, mode);
+function pathWriter(mode: ChangeMode): PathChange {
+  return (editor, legs, value) => editor.put(legs, value, mode);
 }
 
 const jsonRemove = jsonFunction({
@@ -114,19 +106,19 @@ const jsonRemove = jsonFunction({
   role: (index) => (index === 0 ? 'document' : 'path'),
   result: JSON_RESULT,
   evaluate: (args) => {
-    let root = args.node(0) as JsonNode;
+    const editor = new JsonEditor(args.node(0) as JsonNode);
     for (let i = 1; i < args.count; i++) {
       const legs = legsWithoutWildcards(args.path(i) as JsonPath);
       if (legs.length === 0) throw sqlErrors.jsonVacuousPath();
-      root = removeJson(root, legs);
+      editor.remove(legs);
     }
-    return new Json(root);
+    return new Json(editor.finish());
   },
 });
 
-function insertAt(root: JsonNode, legs: readonly PathLeg[], value: JsonNode): JsonNode {
+function insertAt(editor: JsonEditor, legs: readonly PathLeg[], value: JsonNode): void {
   if (legs.at(-1)?.kind !== 'cell') throw sqlErrors.invalidJsonPathArrayCell();
-  return insertArrayElement(root, legs, value);
+  editor.insertElement(legs, value);
 }
 
 function defineMergeFunction(
@@ -145,23 +137,20 @@ function defineMergeFunction(
 }
 
 function mergeAll(args: JsonArguments): Datum {
-  let merged = args.node(0) as JsonNode;
-  for (let i = 1; i < args.count; i++) merged = mergePreserving(merged, args.node(i) as JsonNode);
-  return new Json(merged);
+  return new Json(mergePreserving(args.values.map((_, i) => args.node(i) as JsonNode)));
 }
 
 /**
  * A NULL argument makes the result NULL, unless a later argument that is not an object replaces everything before it.
  */
 function patchAll(args: JsonArguments): Datum {
-  let merged = args.node(0);
-  for (let i = 1; i < args.count; i++) {
-    const patch = args.node(i);
-    if (patch === undefined) merged = undefined;
-    else if (!(patch instanceof Map)) merged = patch;
-    else if (merged !== undefined) merged = mergePatch(merged, patch);
-  }
-  return toJsonDatum(merged);
+  const nodes = args.values.map((_, i) => args.node(i));
+  const from = Math.max(
+    0,
+    nodes.findLastIndex((node) => !(node instanceof Map)),
+  );
+  const target = nodes[from];
+  return toJsonDatum(target === undefined ? undefined : mergePatch(target, nodes.slice(from + 1) as JsonNode[]));
 }
 
 export const jsonWriteFunctions: readonly FunctionDefinition[] = [
@@ -172,7 +161,7 @@ export const jsonWriteFunctions: readonly FunctionDefinition[] = [
   definePathValueFunction('json_set', pathWriter('set')),
   definePathValueFunction('json_insert', pathWriter('insert')),
   definePathValueFunction('json_replace', pathWriter('replace')),
-  definePathValueFunction('json_array_append', appendJson),
+  definePathValueFunction('json_array_append', (editor, legs, value) => editor.append(legs, value)),
   definePathValueFunction('json_array_insert', insertAt),
   jsonRemove,
   defineMergeFunction('json_merge_preserve', mergeAll),

@@ -20,7 +20,7 @@ import { collationClassLikeMatcher } from '../text/class-matcher.ts';
 import { hasSurrogates } from '../text/code-points.ts';
 import { indexOfText } from '../text/find-characters.ts';
 import { ANY_CHARACTER, ANY_SEQUENCE, type Element, matchesPattern } from '../text/wildcards.ts';
-import { checkMemoryFor, MAX_UNCHECKED_LENGTH, needsMemoryCheck } from '../working-memory.ts';
+import { checkMemoryFor, MAX_UNCHECKED_LENGTH } from '../working-memory.ts';
 
 type Matcher = (text: string) => boolean;
 
@@ -144,6 +144,10 @@ export const like: FunctionDefinition = {
   compile: compileLike,
 };
 
+/** A comparison with a longer pattern may take about a tenth of a second once the two lengths have this product. */
+const SHORT_PATTERN_LENGTH = 256;
+const LONG_COMPARISON_WORK = 50_000_000;
+
 function compileLike(call: CallExpression, args: readonly CompiledNode[]): CompiledNode {
   const traits = { type: call.type, pure: true };
   const { collation } = call.args[0]!.type;
@@ -152,7 +156,12 @@ function compileLike(call: CallExpression, args: readonly CompiledNode[]): Compi
   const mark = call.args[2];
   const escapeIsConstant = mark === undefined || mark.kind === 'constant';
   const constantEscape = escapeIsConstant ? escapeOf(mark?.kind === 'constant' ? mark.value : undefined) : '';
-  if (pattern.kind === 'constant' && pattern.value !== null && escapeIsConstant && !needsMemoryCheck(pattern.type)) {
+  if (
+    pattern.kind === 'constant' &&
+    pattern.value !== null &&
+    escapeIsConstant &&
+    plain(pattern.value).length <= SHORT_PATTERN_LENGTH
+  ) {
     const matches = likeMatcher(plain(pattern.value), constantEscape, collation);
     return vectorizeUnary(traits, args[0]!, (_context, text: Datum) => (matches(plain(text)) ? 1 : 0));
   }
@@ -162,6 +171,8 @@ function compileLike(call: CallExpression, args: readonly CompiledNode[]): Compi
       if (needsLongerText(source, text)) return 0;
       checkMemoryFor(context.memory, PATTERN_BYTES_PER_CHARACTER * source.length);
     }
+    if (source.length * text.length > LONG_COMPARISON_WORK && source.length > SHORT_PATTERN_LENGTH)
+      context.beforeLongCall?.();
     return cached(source, sign)(text) ? 1 : 0;
   };
   if (escapeIsConstant) {

@@ -5,6 +5,7 @@
  * indexes and constraints.
  */
 
+import { forEachInSteps, type Steps } from '../../../base/index.ts';
 import {
   type Collation,
   type ColumnInfo,
@@ -27,40 +28,41 @@ import {
   defaultValue,
   forbidsLiteralDefault,
 } from './column-definition.ts';
-import { checkNoDependents, columnNamesIn } from './column-dependents.ts';
+import { checkNoDependents, columnNamesIn, namesInExpressions } from './column-dependents.ts';
 import { ConstraintNames, sortedByName } from './constraint-names.ts';
 import { charsetCollation, collationOf, columnCollation } from './ddl-context.ts';
 import { DeclaredKeys } from './declared-keys.ts';
-import { buildForeignKey, withoutRedundantIndexes } from './foreign-key.ts';
+import { buildForeignKey } from './foreign-key.ts';
 import { refreshHiddenColumnType } from './functional-index.ts';
 import { buildIndex, checkKeyColumn, type IndexRequest } from './index-definition.ts';
 import { optionsWithPolicy, partitionWithPolicy } from './placement-options.ts';
-import { asKeyColumn, buildCheck } from './table-definition.ts';
+import { asKeyColumn, buildCheck, checkColumnCount, neededIndexes } from './table-definition.ts';
 import type { DraftIndex, TableDraft } from './table-draft.ts';
 import { readOptions } from './table-options.ts';
 
 type ActionOf<K extends ddl.AlterTableAction['kind']> = Extract<ddl.AlterTableAction, { kind: K }>;
 
-export function applyActions(draft: TableDraft, actions: readonly ddl.AlterTableAction[]): void {
-  for (const action of actions) applyOption(draft, action);
-  for (const action of actions) dropConstraints(draft, action);
+export function* applyActions(draft: TableDraft, actions: readonly ddl.AlterTableAction[]): Steps<void> {
+  checkColumnCount(actions.filter((action) => action.kind === 'add-column' && !action.ifNotExists).length);
+  yield* forEachInSteps(actions, (action) => applyOption(draft, action));
+  yield* forEachInSteps(actions, (action) => dropConstraints(draft, action));
   draft.dropUnusedExpressions();
-  for (const action of actions) if (action.kind === 'drop-column') dropColumn(draft, action);
+  yield* forEachInSteps(actions, (action) => action.kind === 'drop-column' && dropColumn(draft, action));
   const built = new Map<ddl.AlterTableAction, BuiltColumn>();
-  for (const action of actions) {
+  yield* forEachInSteps(actions, (action) => {
     const column = changeColumn(draft, action);
     if (column !== undefined) built.set(action, column);
-  }
+  });
   draft.renameForeignKeyColumns();
-  for (const action of actions) {
+  yield* forEachInSteps(actions, (action) => {
     if (action.kind === 'add-column') {
       const column = addColumn(draft, action);
       if (column !== undefined) built.set(action, column);
     } else if ((action.kind === 'modify-column' || action.kind === 'change-column') && built.has(action)) {
       draft.move(action.column.name.name, action.position);
     }
-  }
-  checkColumnDependents(draft);
+  });
+  yield* checkColumnDependents(draft);
   if (actions.some(({ kind }) => kind === 'convert-charset')) checkConvertedDefaults(draft);
   draft.updateIndexParts();
   draft.columns = draft.columns.map((column) =>
@@ -69,9 +71,9 @@ export function applyActions(draft: TableDraft, actions: readonly ddl.AlterTable
       : column,
   );
   changeIndexes(draft, actions);
-  for (const action of actions) setCheckEnforcement(draft, action);
+  yield* forEachInSteps(actions, (action) => setCheckEnforcement(draft, action));
   draft.assignOffsets();
-  addKeys(draft, actions, built);
+  yield* addKeys(draft, actions, built);
 }
 
 /** Records an action that has no effect because of IF EXISTS or IF NOT EXISTS. */
@@ -130,6 +132,7 @@ function addColumn(draft: TableDraft, action: ActionOf<'add-column'>): BuiltColu
     if (action.ifNotExists) return recordSkippedAction(draft, action);
     throw sqlErrors.dupFieldName(name);
   }
+  checkColumnCount(draft.columns.length + 1);
   const place = { id: draft.nextColumnId++, offset: draft.columns.length };
   const built = buildColumn(draft.context, action.column, collationOf(draft.table), place);
   draft.insert(built.column, action.position);
@@ -225,12 +228,17 @@ function redefineColumn(
 /**
  * Verifies that nothing depends on a dropped or renamed column. A CHECK on only a dropped column is dropped with it.
  */
-function checkColumnDependents(draft: TableDraft): void {
+function* checkColumnDependents(draft: TableDraft): Steps<void> {
+  const current = new Map(draft.columns.map((column) => [column.id, column]));
   const { columns } = draft.before;
-  const remaining = { ...draft.before, checks: draft.checks, columns: columns.filter(({ id }) => draft.has(id)) };
+  const remaining = { ...draft.before, checks: draft.checks, columns: columns.filter(({ id }) => current.has(id)) };
+  let used: ReadonlySet<string> | undefined;
   for (const column of columns) {
-    const now = draft.columns.find(({ id }) => id === column.id);
+    const now = current.get(column.id);
     if (now !== undefined && now.name.toLowerCase() === column.name.toLowerCase()) continue;
+    yield;
+    used ??= namesInExpressions(remaining);
+    if (!used.has(column.name.toLowerCase())) continue;
     checkNoDependents(remaining, column, now === undefined);
     if (now === undefined) {
       draft.checks = draft.checks.filter(({ text }) => !columnNamesIn(text).has(column.name.toLowerCase()));
@@ -386,11 +394,11 @@ function setCheckEnforcement(draft: TableDraft, action: ddl.AlterTableAction): v
 /* ------------------------------------------------------------------ new keys and constraints */
 
 /** Adds the indexes and constraints from column definitions and ADD actions, in statement order. */
-function addKeys(
+function* addKeys(
   draft: TableDraft,
   actions: readonly ddl.AlterTableAction[],
   built: ReadonlyMap<ddl.AlterTableAction, BuiltColumn>,
-): void {
+): Steps<void> {
   const keys = new DeclaredKeys();
   for (const action of actions) {
     const column = built.get(action);
@@ -404,9 +412,12 @@ function addKeys(
   const { name } = draft.table;
   const checkNames = ConstraintNames.forChecks(name, draft.before.checks);
   const keyNames = ConstraintNames.forForeignKeys(name, draft.before.foreignKeys);
-  for (const check of keys.checks) draft.checks.push(buildCheck(draft.context, check, draft.columns, name, checkNames));
+  const indexes = neededIndexes(keys);
+  yield* forEachInSteps(keys.checks, (check) =>
+    draft.checks.push(buildCheck(draft.context, check, draft.columns, name, checkNames)),
+  );
   for (const key of keys.foreignKeys) draft.foreignKeys.push(buildForeignKey(key, draft.database, keyNames));
-  for (const request of withoutRedundantIndexes(keys.indexes)) addIndex(draft, request);
+  yield* forEachInSteps(indexes, (request) => addIndex(draft, request));
   draft.dropRedundantIndexes();
 }
 

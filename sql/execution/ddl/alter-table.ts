@@ -48,7 +48,14 @@ import {
   validateForMysqlReplicas,
 } from './compatibility/table-checks.ts';
 import { renamedTable } from './constraint-names.ts';
-import { changeSchema, checkNotReadOnly, type DdlContext, qualify, type TableChange } from './ddl-context.ts';
+import {
+  changeSchema,
+  checkNotReadOnly,
+  type DdlContext,
+  qualify,
+  runDdlSteps,
+  type TableChange,
+} from './ddl-context.ts';
 import { checkCopiedRows, checkExistingRows } from './existing-rows.ts';
 import { warnOfDuplicateIndexes, withSpatialEntries, withUniqueCheckOrder } from './index-definition.ts';
 import { inKeyFormatOfJob, withAlteredKeys, withFunctionRevision } from './key-formats.ts';
@@ -108,7 +115,7 @@ export async function alterTable(given: DdlContext, node: ddl.AlterTable): Promi
   const isReplicated = context.statement.replicatedStep !== undefined;
   const actions = isReplicated ? node.actions : actionsAfterGeneratedKey(node, before);
   const draft = new TableDraft({ ...context, hasSpatialEntries }, database, before);
-  applyActions(draft, actions);
+  await runDdlSteps(context, applyActions(draft, actions));
   const expiring = withAlteredTtl(context, before, draft.finish(), node.actions);
   if (resumed === undefined) checkExpiryPrivilege(context, { database, before, after: expiring });
   const partitioned = await withPartitioning(context, expiring, node.actions);
@@ -170,7 +177,7 @@ async function validateAlteredTable(context: DdlContext, node: ddl.AlterTable, c
   checkVectorIndexes(after);
   if (node.actions.some(({ kind }) => kind !== 'rename-table')) checkRequiredPrimaryKey(context, after);
   checkGeneratedKeyChange(context, before, after);
-  checkColumnExpressions(context, after, before);
+  await runDdlSteps(context, checkColumnExpressions(context, after, before));
   validateDefinition(context, after, before);
   checkForeignKeyIndexesKept(before, after);
   checkPartitionedChange(before, after);

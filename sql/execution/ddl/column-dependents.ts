@@ -47,3 +47,14 @@ export function unverifiedChecks(before: TableInfo, after: TableInfo): TableInfo
     [...columnNamesIn(text)].every((column) => idOf(before, column) === idOf(after, column));
   return after.checks.filter((check) => check.enforced && !isVerified(check));
 }
+
+/** Returns the lower-case names of the columns that the table's checks, generated columns and defaults read. */
+export function namesInExpressions({ checks, columns }: TableInfo): ReadonlySet<string> {
+  const parts = [
+    ...checks,
+    ...columns.flatMap(({ generated, default: given }) =>
+      [generated ?? [], given.kind === 'expression' ? given : []].flat(),
+    ),
+  ];
+  return new Set(parts.flatMap(({ text }) => [...columnNamesIn(text)]));
+}

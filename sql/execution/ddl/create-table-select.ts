@@ -10,10 +10,12 @@ import { quoteQualified } from '../../../parser/index.ts';
 import type { OutputColumn } from '../../planning/binder/block.ts';
 import { prepareQuery } from '../../planning/binder/prepare-query.ts';
 import { binlogHas, binlogSettingsKey } from '../../schema/catalog/binlog-records.ts';
+import { findNamed } from '../../schema/find-named.ts';
 import type { CopyTarget } from '../dml/copy-into-table.ts';
 import type { WrittenRow } from '../dml/written-rows.ts';
-import { type DdlContext, qualify } from './ddl-context.ts';
+import { type DdlContext, qualify, runDdlSteps } from './ddl-context.ts';
 import { storedType, withSourceColumnAttributes } from './query-column.ts';
+import { checkColumnCount } from './table-definition.ts';
 import { createAndPopulateTable, createTable, dropTables, type PopulateTableResult } from './table-statements.ts';
 import { writeAndStoreVectorFormats } from './vector-formats.ts';
 
@@ -30,20 +32,22 @@ export async function createTableAsSelect(
   select: ddl.CreateTableSelect,
   copy: RowCopier,
 ): Promise<number> {
-  const { output } = prepareQuery(select.query, context.environment);
+  const { output } = await runDdlSteps(context, prepareQuery(select.query, context.environment));
   context.statement.access.check([...context.environment.needs]);
+  checkColumnCount(output.length);
   const own = new Map(node.columns.map((column) => [column.name.name.toLowerCase(), column]));
   const selected = new Set(output.map(({ name }) => name.toLowerCase()));
+  const literals = integerLiteralNames(select.query);
   const columns = [
     ...node.columns.filter(({ name }) => !selected.has(name.name.toLowerCase())),
-    ...output.map((item) => own.get(item.name.toLowerCase()) ?? columnDefinition(item, select.query)),
+    ...output.map((item) => own.get(item.name.toLowerCase()) ?? columnDefinition(item, literals.has(item.name))),
   ];
   const copied = output.filter(({ name }) => !own.has(name.toLowerCase()));
   const definition = { ...node, columns, as: undefined };
   const complete = (built: TableInfo): TableInfo => ({
     ...built,
     columns: built.columns.map((column) => {
-      const item = copied.find(({ name }) => name.toLowerCase() === column.name.toLowerCase());
+      const item = findNamed(copied, column.name);
       return item === undefined ? column : withSourceColumnAttributes(context.environment, column, item);
     }),
   });
@@ -112,12 +116,16 @@ async function dropCreatedTable(context: DdlContext, { table, start, end }: ddl.
   await dropTables({ ...context, job }, drop, { isRecoverable: false });
 }
 
+function integerLiteralNames({ body }: ast.QueryExpression): ReadonlySet<string> {
+  const items = body.kind === 'select' ? body.items : [];
+  return new Set(
+    items.flatMap((item) => (item.kind === 'expression' && item.expression.kind === 'integer' ? item.name : [])),
+  );
+}
+
 /** Returns a column definition for an output column of the query. */
-function columnDefinition(item: OutputColumn, { body }: ast.QueryExpression): ddl.ColumnDefinition {
+function columnDefinition(item: OutputColumn, isLiteral: boolean): ddl.ColumnDefinition {
   const type = storedType(item);
-  const isLiteral =
-    body.kind === 'select' &&
-    body.items.some((one) => one.kind === 'expression' && one.name === item.name && one.expression.kind === 'integer');
   return {
     name: { name: item.name, quoted: true },
     type: dataType(type, isLiteral ? MAX_INT_LITERAL_DIGITS : MAX_INT_DIGITS),

@@ -1,6 +1,6 @@
 /** The context of a DDL statement: the catalog, the session and the SQL text. */
 
-import type { ActiveFeatures, ValueOrPromise } from '../../../base/index.ts';
+import { type ActiveFeatures, runInSlices, type Steps, type ValueOrPromise } from '../../../base/index.ts';
 import {
   type Collation,
   compileExpression,
@@ -13,6 +13,7 @@ import {
   type SqlError,
   sqlErrors,
   type TableInfo,
+  yieldOrInterrupt,
 } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
 import type { PlanEnvironment } from '../../planning/binder/bind-context.ts';
@@ -74,6 +75,11 @@ export function charsetCollation({ statement }: DdlContext, charset: string): Co
   if (collation.charset !== 'utf8mb4') return collation;
   const chosen = findCollation(String(statement.variable('default_collation_for_utf8mb4').value));
   return chosen?.charset === 'utf8mb4' ? chosen : collation;
+}
+
+/** Runs the steps that build a definition, and lets other sessions run between them. Throws 1317. */
+export function runDdlSteps<T>({ statement }: DdlContext, steps: Steps<T>): ValueOrPromise<T> {
+  return runInSlices(steps, () => yieldOrInterrupt(statement.evaluation));
 }
 
 /** Runs one schema change as part of the statement's job. See `Catalog.changeSchema`. */
@@ -162,11 +168,6 @@ export function reportAsWarning(
 export function throwOrAddNote(isTolerated: boolean, { statement }: DdlContext, error: SqlError): void {
   if (!isTolerated) throw error;
   reportAsWarning(statement, error, 'Note');
-}
-
-/** Finds a column, an index, a constraint or a partition. Their names are case-insensitive. */
-export function findNamed<T extends { readonly name: string }>(items: readonly T[], name: string): T | undefined {
-  return items.find((item) => item.name.toLowerCase() === name.toLowerCase());
 }
 
 /** Checks a privilege on a table, or on its database if no table is named. */

@@ -14,6 +14,7 @@ import {
 import type { Reader } from '../../../tikv-lite/index.ts';
 import { firstPage } from '../../metadata/range-scans.ts';
 import { rowBinder } from '../../planning/binder/table-expression.ts';
+import { findNamed } from '../../schema/find-named.ts';
 import { describeForeignKey, namedOffsets } from '../../schema/table/foreign-keys.ts';
 import { LegacyIndex } from '../../schema/table/legacy-index.ts';
 import { tableCodec } from '../../schema/table/table-codec.ts';
@@ -22,7 +23,7 @@ import { isEmptyRange } from '../../schema/table/table-scan.ts';
 import { checksForeignKeys } from '../../schema/table/write-session.ts';
 import { unverifiedChecks } from './column-dependents.ts';
 import { addedColumns, newForeignKeys } from './compatibility/table-checks.ts';
-import { type DdlContext, findNamed, type TableChange } from './ddl-context.ts';
+import type { DdlContext, TableChange } from './ddl-context.ts';
 import { findIndex } from './reference-check.ts';
 import { scanRows } from './scan-rows.ts';
 

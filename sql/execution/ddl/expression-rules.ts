@@ -13,6 +13,7 @@ import {
 } from '../../../parser/index.ts';
 import { isCondition } from '../../planning/binder/expression-text.ts';
 import { isStoredCall } from '../../planning/binder/stored-calls.ts';
+import { findNamed } from '../../schema/find-named.ts';
 import { computationOrder } from '../../schema/table/computed-order.ts';
 import { hasExpressionDefault } from '../dml/assigned-value.ts';
 import { columnNamesIn, referencedColumnNames } from './column-dependents.ts';
@@ -106,7 +107,7 @@ function checkSubexpressions(owner: ExpressionOwner, errors: OwnerErrors, tree: 
 
 /** The other rules for the columns that an expression reads apply to the finished table: see `columnReferenceErrors`. */
 function checkColumn(owner: ExpressionOwner, errors: OwnerErrors, name: string, columns: readonly ColumnInfo[]): void {
-  const column = columns.find((candidate) => candidate.name.toLowerCase() === name);
+  const column = findNamed(columns, name);
   if (column === undefined) throw errors.unknownColumn(owner.name, name, owner.isAdded);
   if (column.autoIncrement && owner.kind === 'functional index') throw errors.autoIncrement(owner.name);
   if (owner.kind === 'check' && owner.column !== undefined && column.id !== owner.column.id)
@@ -114,7 +115,7 @@ function checkColumn(owner: ExpressionOwner, errors: OwnerErrors, name: string, 
 }
 
 function columnError(owner: ExpressionOwner, name: string, columns: readonly ColumnInfo[]): SqlError | undefined {
-  const column = columns.find((candidate) => candidate.name.toLowerCase() === name);
+  const column = findNamed(columns, name);
   if (column?.autoIncrement === true) return ERRORS[owner.kind].autoIncrement(owner.name);
   if (column === undefined || owner.column === undefined || column.offset < owner.column.offset) return undefined;
   if (owner.kind === 'generated column' && column.generated !== undefined) return sqlErrors.generatedColumnNonPrior();

@@ -7,7 +7,7 @@ import {
   quoteIdentifier,
   type TableReference,
 } from '../../../parser/index.ts';
-import { findNamed } from './ddl-context.ts';
+import { findNamed } from '../../schema/find-named.ts';
 
 /** A column that a query may reference, with its qualified name. */
 export interface NamedColumn {

@@ -12,8 +12,9 @@ import {
 import { type CastType, type Expression, parseExpression } from '../../../parser/index.ts';
 import { expressionText } from '../../planning/binder/expression-text.ts';
 import { bindRowExpression } from '../../planning/binder/table-expression.ts';
+import { findNamed } from '../../schema/find-named.ts';
 import { columnNamesIn } from './column-dependents.ts';
-import { columnCollation, type DdlContext, findNamed } from './ddl-context.ts';
+import { columnCollation, type DdlContext } from './ddl-context.ts';
 import { checkExpression } from './expression-rules.ts';
 
 /** The default name of an index whose first part is an expression. */

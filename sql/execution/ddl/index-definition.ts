@@ -13,8 +13,9 @@ import {
   type TableInfo,
 } from '../../../engine/index.ts';
 import type * as ddl from '../../../parser/index.ts';
+import { findNamed } from '../../schema/find-named.ts';
 import { inlineStorageBytes } from '../../schema/partition/mysql-format.ts';
-import { type DdlContext, findNamed, reportAsWarning } from './ddl-context.ts';
+import { type DdlContext, reportAsWarning } from './ddl-context.ts';
 import { addExpressionColumn, FUNCTIONAL_INDEX, type IndexedTable, unusedName } from './functional-index.ts';
 import { buildVectorIndex, isVectorRequest } from './vector-index.ts';
 

@@ -3,8 +3,9 @@
 import { type DatabaseInfo, type PartitioningInfo, sqlErrors, type TableInfo } from '../../../engine/index.ts';
 import type * as ddl from '../../../parser/index.ts';
 import { newestPolicies, policyNamed } from '../../schema/catalog/policy-store.ts';
+import { findNamed } from '../../schema/find-named.ts';
 import { withPolicy } from '../../schema/placement/placed-table.ts';
-import { type DdlContext, findNamed, reportAsWarning } from './ddl-context.ts';
+import { type DdlContext, reportAsWarning } from './ddl-context.ts';
 
 /** The policy that a statement sets. Undefined removes the current policy. */
 export interface ChosenPolicy {

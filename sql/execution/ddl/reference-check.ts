@@ -15,12 +15,13 @@ import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
 import { ttlOf } from '../../schema/catalog/table-ttl.ts';
 import { tablesOf } from '../../schema/catalog/versions/databases.ts';
 import { qualifiedNameKey, SchemaIndex } from '../../schema/catalog/versions/schema-index.ts';
+import { findNamed } from '../../schema/find-named.ts';
 import { inlineStorageBytes } from '../../schema/partition/mysql-format.ts';
 import { namedOffsets } from '../../schema/table/foreign-keys.ts';
 import { checksForeignKeys } from '../../schema/table/write-session.ts';
 import { columnNamesIn } from './column-dependents.ts';
 import { sortedByName } from './constraint-names.ts';
-import { type DdlContext, findNamed, type TableChange, writableDatabase } from './ddl-context.ts';
+import { type DdlContext, type TableChange, writableDatabase } from './ddl-context.ts';
 import { withReferencedColumns } from './foreign-key.ts';
 
 /**
@@ -63,20 +64,21 @@ export function hasConstraint(schema: CatalogSnapshot, database: string, name: s
 
 /** Names of foreign keys (1826) and of checks (3822) must be unique within a database. */
 export function checkConstraintNames(schema: SchemaEdit, database: string, table: TableInfo, before?: TableInfo): void {
-  const isTaken = (list: 'foreignKeys' | 'checks', name: string, at: number): boolean => {
-    const same = (other: { readonly name: string }): boolean => other.name.toLowerCase() === name.toLowerCase();
-    if (table[list].findIndex(same) !== at) return true;
-    if (before?.[list].some(same) === true) return false;
-    const owners =
-      schema.edited().index(TABLES_BY_CONSTRAINT).get(qualifiedNameKey(database, name.toLowerCase())) ?? [];
-    return owners.some(({ info }) => info.name !== table.name && info.name !== before?.name && info[list].some(same));
+  const findTaken = (list: 'foreignKeys' | 'checks'): string | undefined => {
+    const isTaken = ({ name }: { readonly name: string }, at: number): boolean => {
+      const has = (owner: TableInfo | undefined): boolean =>
+        findNamed<{ name: string }>(owner?.[list] ?? [], name) !== undefined;
+      if (findNamed<{ name: string }>(table[list], name) !== table[list][at]) return true;
+      if (has(before)) return false;
+      const owners =
+        schema.edited().index(TABLES_BY_CONSTRAINT).get(qualifiedNameKey(database, name.toLowerCase())) ?? [];
+      return owners.some(({ info }) => info.name !== table.name && info.name !== before?.name && has(info));
+    };
+    return table[list].find(isTaken)?.name;
   };
-  table.foreignKeys.forEach(({ name }, i) => {
-    if (isTaken('foreignKeys', name, i)) throw sqlErrors.fkDupName(name);
-  });
-  table.checks.forEach(({ name }, i) => {
-    if (isTaken('checks', name, i)) throw sqlErrors.checkConstraintDupName(name);
-  });
+  const [key, check] = [findTaken('foreignKeys'), findTaken('checks')];
+  if (key !== undefined) throw sqlErrors.fkDupName(key);
+  if (check !== undefined) throw sqlErrors.checkConstraintDupName(check);
 }
 
 const CHILD_MODIFYING_ACTIONS: ReadonlySet<ReferentialAction> = new Set(['CASCADE', 'SET NULL', 'SET DEFAULT']);

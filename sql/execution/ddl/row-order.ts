@@ -16,11 +16,12 @@ import {
 import type * as ddl from '../../../parser/index.ts';
 import type { Reader } from '../../../tikv-lite/index.ts';
 import { pagesOf } from '../../metadata/range-scans.ts';
+import { findNamed } from '../../schema/find-named.ts';
 import { implicitPrimaryKey } from '../../schema/table/promoted-key.ts';
 import { tableCodec } from '../../schema/table/table-codec.ts';
 import { warnOfIgnored } from '../../statement/compatibility.ts';
 import { batchesOf, GeneratorOperator } from '../executor/generator-operator.ts';
-import { type DdlContext, findNamed, type TableChange } from './ddl-context.ts';
+import type { DdlContext, TableChange } from './ddl-context.ts';
 
 const PAGE_ROWS = 512;
 

@@ -1,5 +1,6 @@
 /** Refuses new columns and expressions of a table that would compare strings wrongly. Existing ones keep working. */
 
+import type { Steps } from '../../../base/index.ts';
 import { type Collation, hasInexactOrder, type TableInfo } from '../../../engine/index.ts';
 import { inexactOrder } from '../../planning/binder/string-checks.ts';
 import { checkNewRowExpression } from '../../planning/binder/table-expression.ts';
@@ -7,7 +8,11 @@ import { isReplaying, refuseUnlessReplayed } from '../../statement/compatibility
 import type { DdlContext } from './ddl-context.ts';
 
 /** Throws 1235 for a collation, and 1267 or 1270 for a string that a column's character set lacks. */
-export function checkStringRules({ statement, environment }: DdlContext, table: TableInfo, before?: TableInfo): void {
+export function* checkStringRules(
+  { statement, environment }: DdlContext,
+  table: TableInfo,
+  before?: TableInfo,
+): Steps<void> {
   const collations = new Map<number, Collation>(before?.columns.map(({ id, type }) => [id, type.collation]));
   let hasNewCharset = false;
   for (const { id, type } of table.columns) {
@@ -18,8 +23,10 @@ export function checkStringRules({ statement, environment }: DdlContext, table: 
   }
   if (isReplaying(statement)) return;
   const known = new Set(before === undefined || hasNewCharset ? [] : expressionsOf(before));
-  for (const text of expressionsOf(table))
+  for (const text of expressionsOf(table)) {
     if (!known.has(text)) checkNewRowExpression(text, table, environment, statement);
+    yield;
+  }
 }
 
 function expressionsOf({ columns, checks }: TableInfo): readonly string[] {

@@ -3,7 +3,7 @@
  * itself.
  */
 
-import type { DatabaseId, TableId } from '../../../base/index.ts';
+import { type DatabaseId, mapInSteps, type Steps, type TableId } from '../../../base/index.ts';
 import {
   type CheckInfo,
   type Collation,
@@ -17,15 +17,16 @@ import type * as ddl from '../../../parser/index.ts';
 import { parseExpression } from '../../../parser/index.ts';
 import { expressionText } from '../../planning/binder/expression-text.ts';
 import { bindRowExpression, bindRowExpressionSql } from '../../planning/binder/table-expression.ts';
+import { findNamed } from '../../schema/find-named.ts';
 import { hasPrefix, implicitPrimaryKey, type TableWithIndexes } from '../../schema/table/promoted-key.ts';
 import { buildColumn, checkColumnName } from './column-definition.ts';
 import { ConstraintNames } from './constraint-names.ts';
-import { type DdlContext, findNamed, nowSeconds } from './ddl-context.ts';
+import { type DdlContext, nowSeconds } from './ddl-context.ts';
 import { type CheckConstraintSpec, DeclaredKeys } from './declared-keys.ts';
 import { checkExpression } from './expression-rules.ts';
 import { buildForeignKey, withoutRedundantIndexes } from './foreign-key.ts';
 import { isNullableInMysql } from './functional-index.ts';
-import { buildIndex } from './index-definition.ts';
+import { buildIndex, type IndexRequest } from './index-definition.ts';
 import { checkStringRules } from './string-rules.ts';
 import { readOptions } from './table-options.ts';
 import { MAX_INDEXES } from './table-validation.ts';
@@ -42,11 +43,18 @@ export interface NewTableIdentity {
 const MAX_COLUMNS = 4096;
 /** Bounds the work of building a definition. `table-validation.ts` applies the limit of a table, which is lower. */
 const MAX_DECLARED_INDEXES = 1024;
+/** The same for indexes and foreign keys together. */
+const MAX_DECLARED_KEYS = 4096;
 
-export function buildTable(context: DdlContext, definition: ddl.CreateTable, place: NewTableIdentity): TableInfo {
+export function* buildTable(
+  context: DdlContext,
+  definition: ddl.CreateTable,
+  place: NewTableIdentity,
+): Steps<TableInfo> {
   checkTableName(place.name);
+  checkColumnCount(definition.columns.length);
   const options = readOptions(context, definition.options, place.collation, place.name);
-  const built = definition.columns.map((column, offset) =>
+  const built = yield* mapInSteps(definition.columns, (column, offset) =>
     buildColumn(context, column, options.collation, { id: offset + 1, offset }),
   );
   const keys = new DeclaredKeys();
@@ -72,9 +80,10 @@ export function buildTable(context: DdlContext, definition: ddl.CreateTable, pla
     columns,
     indexes,
     foreignKeys: keys.foreignKeys.map((request) => buildForeignKey(request, place.database, keyNames)),
-    checks: keys.checks
-      .toSorted((left, right) => left.definition.expression.start - right.definition.expression.start)
-      .map((request) => buildCheck(context, request, columns, place.name, checkNames)),
+    checks: yield* mapInSteps(
+      keys.checks.toSorted((left, right) => left.definition.expression.start - right.definition.expression.start),
+      (request) => buildCheck(context, request, columns, place.name, checkNames),
+    ),
     ...rowKeyKind(columns, indexes),
     autoIncrementStart: options.autoIncrement,
     nextColumnId: columns.length + 1,
@@ -86,7 +95,7 @@ export function buildTable(context: DdlContext, definition: ddl.CreateTable, pla
   };
   checkAutoIncrement(table);
   checkImplicitPrimaryKeyVisible(table);
-  checkColumnExpressions(context, table);
+  yield* checkColumnExpressions(context, table);
   checkRequiredPrimaryKey(context, table);
   return table;
 }
@@ -119,8 +128,13 @@ export function asKeyColumn(column: ColumnInfo): ColumnInfo {
 export function checkColumns(columns: readonly ColumnInfo[]): void {
   if (columns.length === 0) throw sqlErrors.tableMustHaveColumns();
   if (columns.every((column) => column.invisible)) throw sqlErrors.tableWithoutVisibleColumn();
-  if (columns.length > MAX_COLUMNS) throw sqlErrors.tooManyFields();
+  checkColumnCount(columns.length);
   checkColumnNames(columns.map(({ name }) => name));
+}
+
+/** Throws 1117. */
+export function checkColumnCount(count: number): void {
+  if (count > MAX_COLUMNS) throw sqlErrors.tooManyFields();
 }
 
 export function checkColumnNames(names: readonly string[]): void {
@@ -134,10 +148,16 @@ export function checkColumnNames(names: readonly string[]): void {
 
 /* ------------------------------------------------------------------ indexes */
 
+/** Returns the declared indexes, without those of foreign keys that another index serves. Throws 1069. */
+export function neededIndexes({ indexes }: DeclaredKeys): readonly IndexRequest[] {
+  const needed = indexes.length > MAX_DECLARED_KEYS ? indexes : withoutRedundantIndexes(indexes);
+  if (needed.length > MAX_DECLARED_INDEXES) throw sqlErrors.tooManyKeys(MAX_INDEXES);
+  return needed;
+}
+
 /** Builds the indexes. The hidden columns of functional indexes are appended to `columns`. */
 function buildIndexes(context: DdlContext, keys: DeclaredKeys, columns: ColumnInfo[]): IndexInfo[] {
-  const needed = withoutRedundantIndexes(keys.indexes);
-  if (needed.length > MAX_DECLARED_INDEXES) throw sqlErrors.tooManyKeys(MAX_INDEXES);
+  const needed = neededIndexes(keys);
   const table = { columns, nextColumnId: columns.length + 1 };
   const indexes: IndexInfo[] = [];
   for (const request of needed) indexes.push(buildIndex(request, table, indexes, indexes.length + 1, context));
@@ -220,11 +240,13 @@ export function buildCheck(
  * Validates generated columns and expression defaults. Expressions that `before` already had are not fully checked
  * again.
  */
-export function checkColumnExpressions(context: DdlContext, table: TableInfo, before?: TableInfo): void {
+export function* checkColumnExpressions(context: DdlContext, table: TableInfo, before?: TableInfo): Steps<void> {
+  const oldColumns = new Map(before?.columns.map((column) => [column.id, column]));
   for (const column of table.columns) {
-    const old = before?.columns.find(({ id }) => id === column.id);
+    const old = oldColumns.get(column.id);
     if (column.isIndexExpression === true) continue;
     const { generated, default: given, name } = column;
+    if (generated !== undefined || given.kind === 'expression') yield;
     if (generated !== undefined) {
       const owner = { kind: 'generated column', name, column } as const;
       if (old?.generated?.text !== generated.text) {
@@ -237,5 +259,5 @@ export function checkColumnExpressions(context: DdlContext, table: TableInfo, be
     checkExpression({ kind: 'default', name, column }, parseExpression(given.text), table.columns);
     bindRowExpressionSql(given.text, table.name, table.columns, context.environment);
   }
-  checkStringRules(context, table, before);
+  yield* checkStringRules(context, table, before);
 }

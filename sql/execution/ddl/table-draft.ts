@@ -15,6 +15,7 @@ import {
   type TableInfo,
 } from '../../../engine/index.ts';
 import type { ColumnPosition } from '../../../parser/index.ts';
+import { findNamed } from '../../schema/find-named.ts';
 import type { DdlContext } from './ddl-context.ts';
 import { matchesImplicitPart } from './foreign-key.ts';
 import { type IndexRequest, isLongString } from './index-definition.ts';
@@ -66,10 +67,6 @@ export class TableDraft {
     return findColumn(this.columns, name);
   }
 
-  has(id: number): boolean {
-    return this.columns.some((column) => column.id === id);
-  }
-
   /** Returns the current definition of the column that was called `name` before the statement. */
   findOriginal(name: string): ColumnInfo | undefined {
     const old = findColumn(this.before.columns, name);
@@ -105,7 +102,10 @@ export class TableDraft {
 
   /** Replaces the column that has the same id. */
   replace(column: ColumnInfo): void {
-    this.columns = this.columns.map((other) => (other.id === column.id ? column : other));
+    this.columns = this.columns.with(
+      this.columns.findIndex(({ id }) => id === column.id),
+      column,
+    );
   }
 
   /** Drops the hidden columns of dropped functional indexes. */
@@ -119,8 +119,8 @@ export class TableDraft {
   }
 
   move(name: string, position: ColumnPosition): void {
-    const column = this.find(name);
-    if (column === undefined || position === undefined) return;
+    const column = position && this.find(name);
+    if (column === undefined) return;
     this.columns = this.columns.filter((other) => other !== column);
     this.insert(column, position);
   }
@@ -196,6 +196,8 @@ export class TableDraft {
 }
 
 function findColumn(columns: readonly ColumnInfo[], name: string): ColumnInfo | undefined {
+  const first = findNamed(columns, name);
+  if (first?.isIndexExpression !== true) return first;
   const wanted = name.toLowerCase();
   return columns.find((column) => column.name.toLowerCase() === wanted && column.isIndexExpression !== true);
 }

@@ -1,6 +1,6 @@
 /** CREATE, DROP, RENAME and TRUNCATE TABLE, and DROP VIEW. */
 
-import { defined, type TableId } from '../../../base/index.ts';
+import { defined, findDuplicate, type Steps, type TableId } from '../../../base/index.ts';
 import { type ForeignKeyInfo, sqlErrors, stableTableId, type TableInfo } from '../../../engine/index.ts';
 import type * as ddl from '../../../parser/index.ts';
 import { counterDatabaseId } from '../../coordination/ids/stored-counter.ts';
@@ -28,6 +28,7 @@ import {
   type QualifiedName,
   qualify,
   reportAsWarning,
+  runDdlSteps,
   throwOrAddNote,
   writableDatabase,
 } from './ddl-context.ts';
@@ -57,7 +58,7 @@ export async function createTable(
   const { database } = qualify(context, node.table);
   const partitioning = node.partitioning && (await partitioningIfSupported(context, node.partitioning));
   const created = await changeSchema(context, async (schema) => {
-    const table = newTable(context, schema, { ...node, partitioning }, complete);
+    const table = await runDdlSteps(context, newTable(context, schema, { ...node, partitioning }, complete));
     if (table !== undefined) await putNewTable(context, schema, database, table);
     return table;
   });
@@ -68,18 +69,19 @@ export async function createTable(
 }
 
 /** Builds the new table. Returns undefined if it exists and IF NOT EXISTS was given. */
-function newTable(
+function* newTable(
   context: DdlContext,
   schema: SchemaEdit,
   node: ddl.CreateTable,
   complete: TableFinalizer,
-): TableInfo | undefined {
+): Steps<TableInfo | undefined> {
   const { database, name } = qualify(context, node.table);
   const { info } = writableDatabase(schema, context, database);
   if (isNameTaken(context, schema, node)) return undefined;
   const place = { id: schema.allocateId(), databaseId: info.id, database, name, collation: collationOf(info) };
-  const declared = complete(buildTable(context, withGeneratedKey(context, node), place));
+  const declared = complete(yield* buildTable(context, withGeneratedKey(context, node), place));
   validateNewDefinition(context, declared, node);
+  yield;
   const scoped = withIndexScopes(context, declared, node.partitioning);
   const sharded = withSharding(context, scoped, node.options);
   const defined = withTtlOptions(context, sharded, node.options);
@@ -89,6 +91,7 @@ function newTable(
     checkMayHavePartitions(built);
     built = { ...built, partitioning: buildPartitioning(context, node.partitioning, built, () => schema.allocateId()) };
   }
+  yield;
   const table = validateForMysqlReplicas(
     context,
     database,
@@ -97,6 +100,7 @@ function newTable(
   if (isTemporaryTable(table) && table.indexes.some(({ kind }) => kind === 'fulltext'))
     throw sqlErrors.fulltextTempTable();
   checkDanglingReferences(schema, database, table);
+  yield;
   logCreatedTable(context, database, table);
   return table;
 }
@@ -142,7 +146,7 @@ export async function createAndPopulateTable(
   const { catalog, statement } = context;
   const { database } = qualify(context, node.table);
   const table = await catalog.changeSchema(async (schema) => {
-    const made = newTable(context, schema, node, complete);
+    const made = await runDdlSteps(context, newTable(context, schema, node, complete));
     if (made === undefined) return undefined;
     schema.reserveId();
     await initAutoIncrement(context, schema, made);
@@ -223,9 +227,7 @@ export async function dropTables(
 ): Promise<void> {
   const isView = node.kind === 'drop-view';
   const names = (isView ? node.views : node.tables).map((table) => qualify(context, table));
-  const twice = names.find(({ database, name }, i) =>
-    names.slice(0, i).some((other) => other.database === database && other.name === name),
-  );
+  const twice = findDuplicate(names, ({ database, name }) => `${database}\0${name}`);
   if (twice !== undefined && !node.ifExists) throw sqlErrors.nonUniqTable(twice.name);
   await changeNamedTables(context, async (schema) => {
     const found: TableInfo[] = [];

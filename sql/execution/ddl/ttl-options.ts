@@ -14,10 +14,10 @@ import {
   withTtl,
   withTtlDisabled,
 } from '../../schema/catalog/table-ttl.ts';
+import { findNamed } from '../../schema/find-named.ts';
 import {
   type DdlContext,
   evaluateConstant,
-  findNamed,
   reportAsWarning,
   requirePrivilege,
   type TableChange,

@@ -11,7 +11,8 @@ import {
   type TableInfo,
 } from '../../../engine/index.ts';
 import type * as ddl from '../../../parser/index.ts';
-import { type DdlContext, findNamed, reportAsWarning } from './ddl-context.ts';
+import { findNamed } from '../../schema/find-named.ts';
+import { type DdlContext, reportAsWarning } from './ddl-context.ts';
 
 interface VectorIndexRequest {
   readonly type: string;

@@ -3,6 +3,7 @@
  * tables.
  */
 
+import { runToCompletion } from '../../../base/index.ts';
 import { type ColumnInfo, plainColumn, SqlError, type TableInfo } from '../../../engine/index.ts';
 import { parse } from '../../../parser/index.ts';
 import type { PlanEnvironment } from '../../planning/binder/bind-context.ts';
@@ -54,7 +55,7 @@ export function currentViewColumns(
   const environment = { ...outer, ...viewSettingsOf(table, database), needs: [], parameterTypes: [] };
   try {
     const names = table.columns.map(({ name }) => name);
-    return viewColumns(outer.catalog, prepareQuery(statement, environment).output, names);
+    return viewColumns(outer.catalog, runToCompletion(prepareQuery(statement, environment)).output, names);
   } catch (error) {
     if (error instanceof SqlError) return undefined;
     throw error;

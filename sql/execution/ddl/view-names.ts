@@ -49,30 +49,31 @@ export function nameColumns(query: QueryExpression, names: readonly string[], ha
 
 function deduplicateColumnNames(columns: readonly Column[]): void {
   const texts = columns.map(({ name }) => name);
+  /** The positions of the columns so far, by lower-case name. */
+  const taken = new Map<string, number>();
+  const attempts = new Map<string, number>();
+  const unusedName = (text: string): string => {
+    for (let attempt = attempts.get(text) ?? 0; ; attempt++) {
+      const name = `Name_exp_${attempt === 0 ? '' : `${attempt}_`}${text}`.slice(0, MAX_NAME_LENGTH);
+      attempts.set(text, attempt);
+      if (!taken.has(name.toLowerCase())) return name;
+    }
+  };
   for (const [i, column] of columns.entries()) {
-    for (const [j, other] of columns.slice(0, i).entries()) {
-      if (!hasSameName(column, other.name)) continue;
-      const at = column.isMade ? i : j;
+    const twin = taken.get(column.name.toLowerCase());
+    if (twin !== undefined) {
+      const at = column.isMade ? i : twin;
       const made = columns[at];
       if (made?.isMade !== true) throw sqlErrors.dupFieldName(column.name);
-      made.name = unusedColumnName(made, texts[at] ?? '', columns.slice(0, i + 1));
+      made.name = unusedName(texts[at] ?? '');
+      taken.set(made.name.toLowerCase(), at);
     }
+    taken.set(column.name.toLowerCase(), i);
   }
 }
 
 function isValidColumnName(text: string): boolean {
   return text !== '' && text.length <= MAX_NAME_LENGTH && !text.endsWith(' ');
-}
-
-function hasSameName(column: Column, name: string): boolean {
-  return column.name.toLowerCase() === name.toLowerCase();
-}
-
-function unusedColumnName(column: Column, text: string, columns: readonly Column[]): string {
-  for (let attempt = 0; ; attempt++) {
-    const name = `Name_exp_${attempt === 0 ? '' : `${attempt}_`}${text}`.slice(0, MAX_NAME_LENGTH);
-    if (!columns.some((other) => other !== column && hasSameName(other, name))) return name;
-  }
 }
 
 function mapFirstSelect<T extends QueryBody>(body: T, change: (select: Select) => Select): T;

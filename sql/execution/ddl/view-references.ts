@@ -7,7 +7,8 @@ import { viewDatabase } from '../../planning/binder/bind-view.ts';
 import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
 import { type InDatabase, tablesOf } from '../../schema/catalog/versions/databases.ts';
 import { qualifiedNameKey, SchemaIndex } from '../../schema/catalog/versions/schema-index.ts';
-import { findNamed, type QualifiedName } from './ddl-context.ts';
+import { findNamed } from '../../schema/find-named.ts';
+import type { QualifiedName } from './ddl-context.ts';
 
 /** The maximum nesting depth of views. A deeper view counts as invalid. */
 const MAX_VIEW_DEPTH = 64;

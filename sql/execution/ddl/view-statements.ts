@@ -11,8 +11,16 @@ import { prepareQuery } from '../../planning/binder/prepare-query.ts';
 import { isUpdatable } from '../../planning/binder/updatable-view.ts';
 import { checkViewCreator } from '../../schema/privilege/view-creator.ts';
 import { checkBodyForReplicas } from './compatibility/logged-program.ts';
-import { changeSchema, type DdlContext, nowSeconds, qualify, throwOrAddNote, writableDatabase } from './ddl-context.ts';
-import { checkColumnNames } from './table-definition.ts';
+import {
+  changeSchema,
+  type DdlContext,
+  nowSeconds,
+  qualify,
+  runDdlSteps,
+  throwOrAddNote,
+  writableDatabase,
+} from './ddl-context.ts';
+import { checkColumnCount, checkColumnNames } from './table-definition.ts';
 import { viewColumns } from './view-columns.ts';
 import { nameColumns } from './view-names.ts';
 import { readsTable } from './view-references.ts';
@@ -21,9 +29,10 @@ import { checkViewQuery, viewTables, viewText } from './view-text.ts';
 export async function createView(context: DdlContext, node: ddl.CreateView): Promise<void> {
   const { database, name } = qualify(context, node.view);
   checkViewQuery(node.query);
-  const { output, context: bound } = prepareQuery(node.query, context.environment);
+  const { output, context: bound } = await runDdlSteps(context, prepareQuery(node.query, context.environment));
   for (const alias of bound.temporaryTables.values()) throw sqlErrors.viewSelectTmptable(alias);
   checkViewCreator(context.statement.access, context.environment.needs);
+  checkColumnCount(output.length);
   const hasList = node.columns.length > 0;
   const outputNames = output.map((item) => item.name);
   const named = nameColumns(node.query, outputNames, hasList);

@@ -20,7 +20,7 @@ import {
 import { containsNode } from '../../planning/binder/ast-walk.ts';
 import type { PlanEnvironment } from '../../planning/binder/bind-context.ts';
 import { ExpressionText } from '../../planning/binder/expression-text.ts';
-import { findNamed } from './ddl-context.ts';
+import { findNamed } from '../../schema/find-named.ts';
 import { type FromText, type NamedColumn, type PrintedQuery, printFromClause } from './from-text.ts';
 
 export interface ViewTables {

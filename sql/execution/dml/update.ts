@@ -17,7 +17,7 @@ import {
 } from '../../../engine/index.ts';
 import type { BoundTarget, BoundUpdate } from '../../planning/binder/bind-write.ts';
 import { rowBinder } from '../../planning/binder/table-expression.ts';
-import { positionsOf } from '../../planning/optimizer/resolve.ts';
+import { positionsOf } from '../../planning/plan/column-positions.ts';
 import { changedUniqueKeys, forEachLockingAhead, MIN_ROWS_AHEAD, mayLockAhead } from '../../schema/table/lock-ahead.ts';
 import { RowChangers } from '../../schema/table/row-changer.ts';
 import { isSameRow, type StoredRow } from '../../schema/table/stored-row.ts';

@@ -5,6 +5,7 @@
 
 import { defined, type Key, type KeyRange, prefixNextKey, prefixRange } from '../../../base/index.ts';
 import {
+  checkMemoryFor,
   type Datum,
   type EvaluationContext,
   encodeHandleValues,
@@ -33,6 +34,7 @@ import {
 import { skipScanKeyParts } from '../../planning/optimizer/skipping-paths.ts';
 import { isRestricted } from '../../planning/plan/key-ranges.ts';
 import type { KeyCondition, KeyRanges, PhysicalScan, SkipScanSpec } from '../../planning/plan/physical-plan.ts';
+import { partitionFunction } from '../../schema/partition/partition-function.ts';
 import { keyBound } from '../../schema/table/key-bounds.ts';
 import { tableCodec } from '../../schema/table/table-codec.ts';
 import type { ExecutionContext } from './execution-context.ts';
@@ -48,7 +50,7 @@ import {
   sortKeysAscending,
 } from './key-limits.ts';
 import { PaddedKeyOrder } from './padded-key-order.ts';
-import { compilePartitionPruner } from './partition-pruning.ts';
+import { compilePartitionPruner, valuesByPartition } from './partition-pruning.ts';
 
 /** Returns a function for a scan's ranges in one execution: its own, or those supplied by an index join. */
 export function compileScanRanges(plan: PhysicalScan): (context: ExecutionContext) => readonly KeyRange[] {
@@ -71,21 +73,50 @@ type KeyPartEncoder = (position: number, value: Datum, zone: TimeZone) => string
 /** Compiles a scan's ranges. Except in a global index, they are repeated for each partition that is read. */
 export function compileRanges(plan: PhysicalScan): KeyRangeBuilder {
   const { table, index, ranges, partitions, paddedOrder } = plan;
-  const inKeyOrder = compileTableRanges(table, index, ranges);
   const order = paddedOrder?.sorts === 'ranges' ? paddedKeyOrder(plan) : undefined;
-  const own: KeyRangeBuilder =
-    order === undefined ? inKeyOrder : (context) => order.sort(inKeyOrder(context), ({ start }) => start, false);
+  const compile = (some: KeyRanges): KeyRangeBuilder => {
+    const inKeyOrder = compileTableRanges(table, index, some);
+    return order === undefined ? inKeyOrder : (context) => order.sort(inKeyOrder(context), ({ start }) => start, false);
+  };
+  const own = compile(ranges);
   if (partitions === undefined || isGlobalIndex(index)) return own;
   const chosen = compilePartitionPruner(table, partitions);
   const leaves = partitionLeaves(defined(table.partitioning, 'only a partitioned table has partitions to read'));
   return (context) => {
     const found = own(context);
     if (found.length === 0) return found;
-    return chosen(context).flatMap((at) => {
-      const prefix = tablePrefix(leaves[at]!.id);
-      return found.map((range) => rangeWithPrefix(prefix, range));
+    const read = chosen(context);
+    const isMany = read.length > 1 && read.length * found.length > MAX_REPEATED_RANGES;
+    const split = isMany ? splitByPartition(plan, context) : undefined;
+    if (isMany && split === undefined) checkMemoryFor(context.memory, read.length * found.length * RANGE_BYTES);
+    return read.flatMap((at) => {
+      const { id, partition } = leaves[at]!;
+      const prefix = tablePrefix(id);
+      return (split === undefined ? found : compile(split(partition))(context)).map((range) =>
+        rangeWithPrefix(prefix, range),
+      );
     });
   };
+}
+
+const MAX_REPEATED_RANGES = 4096;
+const RANGE_BYTES = 256;
+
+/** If the ranges list values of the partitioning column, returns a function that keeps those of one partition. */
+function splitByPartition(
+  { table, index, ranges, partitions }: PhysicalScan,
+  context: EvaluationContext,
+): ((partition: number) => KeyRanges) | undefined {
+  const [column, other] = partitionFunction(table).partitions.offsets;
+  const at = rangeKeyParts(table, index).findIndex(({ offset }) => offset === column);
+  const point = ranges.points[at];
+  if (point === undefined || point.values.length === 1 || other !== undefined || partitions?.condition === undefined)
+    return undefined;
+  const values = valuesByPartition(table, point, context);
+  return (
+    values &&
+    ((partition) => ({ ...ranges, points: ranges.points.with(at, { ...point, values: values.get(partition) ?? [] }) }))
+  );
 }
 
 export function paddedKeyOrder(plan: PhysicalScan): PaddedKeyOrder {

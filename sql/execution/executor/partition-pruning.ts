@@ -4,13 +4,14 @@
  * value, if there are few enough.
  */
 
-import { defined } from '../../../base/index.ts';
+import { appendTo, defined } from '../../../base/index.ts';
 import {
   type ColumnInfo,
   canonicalInt,
   type DateTime,
   type Datum,
   type EvaluationContext,
+  type Expression,
   encodeKeyDatum,
   type FieldType,
   partitionLeaves,
@@ -18,7 +19,7 @@ import {
   type TableInfo,
   timestampToUtc,
 } from '../../../engine/index.ts';
-import type { KeyCondition, PartitionAccess } from '../../planning/plan/physical-plan.ts';
+import type { KeyCondition, KeyPoint, PartitionAccess } from '../../planning/plan/physical-plan.ts';
 import {
   compileValueFunction,
   type PartitionSelector,
@@ -69,6 +70,23 @@ export function compilePartitionPruner(table: TableInfo, access: PartitionAccess
       return (chosen?.has(partition) ?? true) && (within?.has(subpartition) ?? true);
     });
   };
+}
+
+/** Groups values of the only partitioning column by the position of their partition. Returns undefined if one has several. */
+export function valuesByPartition(
+  table: TableInfo,
+  { values, nullSafe }: KeyPoint,
+  context: EvaluationContext,
+): ReadonlyMap<number, readonly Expression[]> | undefined {
+  const { partitions: chooser, partitioning } = partitionFunction(table);
+  const groups = new Map<number, Expression[]>();
+  for (const value of values) {
+    const condition: KeyCondition = { kind: 'points', part: 0, values: [value], nullSafe };
+    const found = compileLevelPruner(table, chooser, partitioning.partitions.length, condition)?.(context);
+    if (found === undefined || found.size > 1) return undefined;
+    for (const partition of found) appendTo(groups, partition, value);
+  }
+  return groups;
 }
 
 function compileLevelPruner(

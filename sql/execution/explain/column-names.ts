@@ -1,5 +1,6 @@
 /** Prints the expressions of physical plans for EXPLAIN, with input positions replaced by table.column. */
 
+import { positionOf } from '../../planning/plan/column-positions.ts';
 import { type Expression, printExpression } from '../../../engine/index.ts';
 import { rewrite } from '../../planning/plan/expressions.ts';
 import { type PhysicalPlan, physicalChildren } from '../../planning/plan/physical-plan.ts';
@@ -19,7 +20,7 @@ export function columnSource(plan: PhysicalPlan, position: number): NamedColumn 
 function findColumn(plan: PhysicalPlan, uid: number): NamedColumn | undefined {
   const access = plan.kind === 'reader' ? plan.scan : plan;
   if (access.kind === 'scan' || access.kind === 'point-get') {
-    const found = access.columns.find((column) => column.uid === uid);
+    const found = access.columns[positionOf(access.columns, uid)];
     return found && { database: access.database, table: access.alias, column: found.name };
   }
   for (const child of physicalChildren(plan)) {

@@ -41,7 +41,8 @@ const SUBQUERY_HEADING = '-> Select (subquery, computed first)\n';
 
 function renderTree({ text, plan, children }: ExplainNode, depth: number, watch: OperatorProfiler | undefined): string {
   const own = `${'    '.repeat(depth)}-> ${text}${plan === undefined ? '' : costAndTimingText(plan, watch)}\n`;
-  return own + children.map((child) => renderTree(child, depth + 1, watch)).join('');
+  // `join` would copy the text at each level.
+  return children.reduce((lines, child) => lines + renderTree(child, depth + 1, watch), own);
 }
 
 /** Formats the estimates and the measured statistics. As in MySQL, the latter are averages per loop. */

@@ -172,13 +172,14 @@ export class BodyCompiler {
     const end: JumpTarget = { at: 0 };
     this.#names = new NameScope(names);
     const declared: Handler[] = [];
+    let handled: Set<string | number> | undefined;
     const inner: HandlerScope = { handlers: declared, outer };
     if (node.label !== undefined) this.#enterLabel(node.label, undefined, end);
     let stage: 'variables' | 'cursors' | 'handlers' = 'variables';
     for (const declaration of node.declarations) {
       if (declaration.kind === 'handler') {
         stage = 'handlers';
-        declared.push(this.#declareHandler(declaration, declared, end));
+        declared.push(this.#declareHandler(declaration, (handled ??= new Set()), end));
       } else if (declaration.kind === 'cursor') {
         if (stage === 'handlers') throw sqlErrors.spCursorAfterHandler();
         stage = 'cursors';
@@ -333,19 +334,17 @@ export class BodyCompiler {
   /** The body of a handler sees the variables of its block, but neither its handlers nor the labels around it. */
   #declareHandler(
     node: ast.Declaration & { readonly kind: 'handler' },
-    declared: readonly Handler[],
+    handled: Set<string | number>,
     exit: JumpTarget,
   ): Handler {
     const conditions = node.conditions.map(
       (condition): HandledCondition =>
         condition.kind === 'named' ? this.#names.condition(condition.name.name) : condition,
     );
-    const known = declared.flatMap((handler) => handler.conditions);
-    conditions.forEach((condition, i) => {
-      if ([...known, ...conditions.slice(0, i)].some((other) => isSameCondition(other, condition))) {
-        throw sqlErrors.spDupHandler();
-      }
-    });
+    for (const key of conditions.map(conditionKey)) {
+      if (handled.has(key)) throw sqlErrors.spDupHandler();
+      handled.add(key);
+    }
     const after: JumpTarget = { at: 0 };
     this.#emitJump(after);
     const handler: Handler = { action: node.action, conditions, start: this.#steps.length, exit };
@@ -451,8 +450,7 @@ function openCursor(run: ProgramCallFrame, slot: number): Cursor {
   return cursor;
 }
 
-function isSameCondition(left: HandledCondition, right: HandledCondition): boolean {
-  if (left.kind === 'errno' && right.kind === 'errno') return left.errno === right.errno;
-  if (left.kind === 'sqlstate' && right.kind === 'sqlstate') return left.sqlState === right.sqlState;
-  return left.kind === right.kind;
+function conditionKey(condition: HandledCondition): string | number {
+  if (condition.kind === 'errno') return condition.errno;
+  return condition.kind === 'sqlstate' ? `sqlstate ${condition.sqlState}` : condition.kind;
 }

@@ -3,7 +3,7 @@
  * changes.
  */
 
-import { chain, type Host, SoftMap, type ValueOrPromise } from '../../../base/index.ts';
+import { chain, findDuplicate, type Host, SoftMap, type ValueOrPromise } from '../../../base/index.ts';
 import { type Datum, sqlErrors, type TableInfo, type TypedValue } from '../../../engine/index.ts';
 import type { CreateProgram, RoutineParameter, Statement } from '../../../parser/index.ts';
 import { declaredType } from '../../planning/binder/bind-stored-call.ts';
@@ -58,10 +58,9 @@ export function compileDefinition(
     table === undefined || info.trigger === undefined ? undefined : new TriggerRows(info.database, table, info.trigger);
   const compiler = new BodyCompiler({ type: info.kind, source, typeOf, returns, rows, checkVariable });
   const given = definition.kind === 'routine' ? definition.parameters : [];
-  const parameters = given.map(({ mode, name, type }, i): Parameter => {
-    if (given.slice(0, i).some((other) => other.name.name.toLowerCase() === name.name.toLowerCase())) {
-      throw sqlErrors.spDupParam(name.name);
-    }
+  const twice = findDuplicate(given, ({ name }) => name.name.toLowerCase());
+  if (twice !== undefined) throw sqlErrors.spDupParam(twice.name.name);
+  const parameters = given.map(({ mode, name, type }): Parameter => {
     const variable = compiler.declare(name.name, typeOf(name.name, type));
     return { mode, variable, assign: variableAssigner(variable) };
   });

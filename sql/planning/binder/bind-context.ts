@@ -3,6 +3,7 @@
  * uncorrelated subqueries that are evaluated once before the main plan.
  */
 
+import type { Steps } from '../../../base/index.ts';
 import {
   type Collation,
   type Expression,
@@ -137,13 +138,14 @@ export interface ViewSettings {
 
 /** The recursive steps of binding, passed in so that the files of the binder form no cycle. */
 export interface BinderCallbacks {
-  query(context: BindContext, node: QueryExpression, block: QueryBlock): BoundQuery;
-  view(context: BindContext, view: TableInfo, database: string): BoundQuery;
-  mergedView(context: BindContext, view: TableInfo, relation: Relation): BoundFrom | undefined;
+  query(context: BindContext, node: QueryExpression, block: QueryBlock): Steps<BoundQuery>;
+  view(context: BindContext, view: TableInfo, database: string): Steps<BoundQuery>;
+  mergedView(context: BindContext, view: TableInfo, relation: Relation): Steps<BoundFrom | undefined>;
 }
 
 type ColumnPrivilege = 'SELECT' | 'INSERT' | 'UPDATE';
 
+/** As in MySQL. */
 const MAX_SUBQUERY_DEPTH = 63;
 
 export class BindContext {
@@ -264,7 +266,7 @@ export class BindContext {
    * are not parameters of the statement, and its required privileges are collected separately, to be checked against
    * the definer or the invoker.
    */
-  inView<T>(view: Omit<ViewRequirement, 'kind' | 'needs'>, settings: ViewSettings, bind: () => T): T {
+  inView<T>(view: Omit<ViewRequirement, 'kind' | 'needs'>, settings: ViewSettings, bind: Steps<T>): Steps<T> {
     this.expansion.chargeView();
     const outer = this.#environment;
     const needs: PrivilegeRequirement[] = [];
@@ -301,15 +303,15 @@ export class BindContext {
   }
 
   /** Runs `bind` with the tables and views of an earlier time. */
-  withHistoricalSchema<T>(catalog: HistoricalSchema, bind: () => T): T {
+  withHistoricalSchema<T>(catalog: HistoricalSchema, bind: Steps<T>): Steps<T> {
     return this.#withEnvironment({ ...this.#environment, catalog }, bind);
   }
 
-  #withEnvironment<T>(environment: PlanEnvironment, bind: () => T): T {
+  *#withEnvironment<T>(environment: PlanEnvironment, bind: Steps<T>): Steps<T> {
     const outer = this.#environment;
     this.#environment = environment;
     try {
-      return bind();
+      return yield* bind;
     } finally {
       this.#environment = outer;
     }
@@ -426,31 +428,34 @@ export class BindContext {
     return resolveFunction(name, args, this.resolveOptions);
   }
 
-  bindQuery(node: QueryExpression, block: QueryBlock): BoundQuery {
+  *bindQuery(node: QueryExpression, block: QueryBlock): Steps<BoundQuery> {
     // Views inside a subquery are never the target of a write.
     const { mergedViews } = this;
     this.mergedViews = undefined;
+    if (this.#subqueryDepth >= MAX_SUBQUERY_DEPTH) throw sqlErrors.tooHighLevelOfNestingForSelect();
+    this.#subqueryDepth++;
     try {
-      return this.#binderCallbacks.query(this, node, block);
+      return yield* this.#binderCallbacks.query(this, node, block);
     } finally {
+      this.#subqueryDepth--;
       this.mergedViews = mergedViews;
     }
   }
 
-  bindView(view: TableInfo, database: string): BoundQuery {
-    return this.#insideView(view, database, () => this.#binderCallbacks.view(this, view, database));
+  bindView(view: TableInfo, database: string): Steps<BoundQuery> {
+    return this.#insideView(view, database, this.#binderCallbacks.view(this, view, database));
   }
 
-  bindMergedView(view: TableInfo, relation: Relation): BoundFrom | undefined {
+  *bindMergedView(view: TableInfo, relation: Relation): Steps<BoundFrom | undefined> {
     if (this.mergedViews === undefined) return undefined;
-    return this.#insideView(view, relation.database, () => this.#binderCallbacks.mergedView(this, view, relation));
+    return yield* this.#insideView(view, relation.database, this.#binderCallbacks.mergedView(this, view, relation));
   }
 
-  #insideView<T>(view: TableInfo, database: string, bind: () => T): T {
+  *#insideView<T>(view: TableInfo, database: string, bind: Steps<T>): Steps<T> {
     if (this.#viewDepth >= MAX_VIEW_DEPTH) throw sqlErrors.viewRecursive(database, view.name);
     this.#viewDepth++;
     try {
-      return bind();
+      return yield* bind;
     } finally {
       this.#viewDepth--;
     }
@@ -467,17 +472,6 @@ export class BindContext {
     const known = this.temporaryTables.get(table.id);
     if (known !== undefined) throw sqlErrors.cantReopenTable(known);
     this.temporaryTables.set(table.id, alias);
-  }
-
-  /** Runs `bind` one nesting level deeper. As in MySQL, the limit is 63 levels. */
-  withNestedQuery<T>(bind: () => T): T {
-    if (this.#subqueryDepth >= MAX_SUBQUERY_DEPTH) throw sqlErrors.tooHighLevelOfNestingForSelect();
-    this.#subqueryDepth++;
-    try {
-      return bind();
-    } finally {
-      this.#subqueryDepth--;
-    }
   }
 }
 

@@ -6,6 +6,7 @@
  * "initial subquery", which runs once before the main plan.
  */
 
+import { runToCompletion, type Steps } from '../../../base/index.ts';
 import {
   binaryCollation,
   coercibilityOf,
@@ -34,7 +35,7 @@ import { bindSpecialSyntaxFunction } from './bind-functions.ts';
 import { bindIndexedExpression, INDEXABLE_CLAUSES, withMultiValuedIndexColumns } from './bind-indexed-expression.ts';
 import { bindAssignedLiteral, bindLiteral, callWithLiterals } from './bind-literal.ts';
 import { bindComparison, bindInList } from './bind-rows.ts';
-import { bindExists, bindQuantified, bindScalarSubquery } from './bind-subquery.ts';
+import { bindSubquery } from './bind-subquery.ts';
 import { bindWindowCall } from './bind-window.ts';
 import {
   type AggregateCollector,
@@ -46,8 +47,9 @@ import {
 import { columnDefault } from './column-default.ts';
 import { argumentMode, type LiteralMode } from './literal-mode.ts';
 import { callWithPlaceholders } from './parameter-types.ts';
+import { plainOperands } from './plain-operands.ts';
 import { tableOfOrigin } from './result-columns.ts';
-import { type ClauseName, displayName, type ScopeColumn } from './scope.ts';
+import { type ClauseName, displayName, type FromScope, type ScopeColumn } from './scope.ts';
 
 export interface ExpressionBinderOptions {
   readonly context: BindContext;
@@ -83,10 +85,10 @@ export interface DefaultAndValuesResolver {
   insertedValue(column: ast.ColumnReference): Expression;
 }
 
-/** The uids of the FROM columns that HAVING may reference: the grouped ones and the selected ones. */
+/** The FROM columns that HAVING may reference: the grouped ones and the selected ones. */
 export interface HavingColumns {
-  readonly grouped: ReadonlySet<number>;
-  readonly selected: ReadonlySet<number>;
+  readonly grouped: FromScope;
+  readonly selected: FromScope;
 }
 
 /** The clauses whose subqueries may reference select list aliases. */
@@ -127,12 +129,18 @@ export function toBinaryUnderNamesBinary(expression: Expression): Expression {
   return { ...expression, value, type: { ...fieldTypes.varbinary(value?.length ?? 0), nullable: value === null } };
 }
 
+/** An expression with a shorter text is bound in one step. */
+const MAX_STEP_BYTES = 1024;
+const NO_STEPS: readonly undefined[] = [];
+
 export class ExpressionBinder implements EnclosingClause {
   readonly context: BindContext;
   readonly block: QueryBlock;
   readonly clause: ClauseName;
   readonly aggregates: AggregateCollector | undefined;
   readonly options: ExpressionBinderOptions;
+  /** The results of `bindAhead`. */
+  #boundAhead: Map<ast.Expression, Expression> | undefined;
 
   constructor(options: ExpressionBinderOptions) {
     this.context = options.context;
@@ -176,8 +184,41 @@ export class ExpressionBinder implements EnclosingClause {
       : callWithLiterals(this.context, name, args);
   }
 
+  /**
+   * `bind` is recursive and cannot yield. This binds a long expression in steps, from its operands up, and keeps the result for
+   * the call of `bind` that must follow.
+   */
+  bindAhead(node: ast.Expression): Iterable<void> {
+    return node.end - node.start < MAX_STEP_BYTES ? NO_STEPS : this.#bindInSteps(node);
+  }
+
+  *#bindInSteps(node: ast.Expression): Steps<void> {
+    const ahead = (this.#boundAhead ??= new Map());
+    if ('query' in node) {
+      ahead.set(node, toBinaryUnderNamesBinary(this.context.expansion.expression(yield* bindSubquery(this, node))));
+      return;
+    }
+    const branches = hasBranches(node) ? 1 : 0;
+    this.context.branchDepth += branches;
+    try {
+      let stepEnd = node.start + MAX_STEP_BYTES;
+      for (const operand of plainOperands(node, this.context)) {
+        if (operand.end - operand.start < MAX_STEP_BYTES) ahead.set(operand, this.bind(operand));
+        else yield* this.#bindInSteps(operand);
+        if (operand.end < stepEnd) continue;
+        stepEnd = operand.end + MAX_STEP_BYTES;
+        yield;
+      }
+    } finally {
+      this.context.branchDepth -= branches;
+    }
+    ahead.set(node, this.bind(node));
+  }
+
   /** Binds a scalar expression. A row constructor raises error 1241. */
   bind(node: ast.Expression): Expression {
+    const known = this.#boundAhead?.get(node);
+    if (known !== undefined) return known;
     const { indexed } = this.block.scope;
     const branches = hasBranches(node) ? 1 : 0;
     this.context.branchDepth += branches;
@@ -219,19 +260,16 @@ export class ExpressionBinder implements EnclosingClause {
       case 'binary':
         return this.#bindBinary(node);
       case 'quantified':
-        return bindQuantified(this, node.left, node.query, node.operator, node.quantifier);
+      case 'in-subquery':
+      case 'exists':
+      case 'subquery':
+        return runToCompletion(bindSubquery(this, node));
       case 'in-list':
         return this.negate(bindInList(this, node), node.negated);
-      case 'in-subquery':
-        return this.negate(bindQuantified(this, node.operand, node.query, '=', 'any'), node.negated);
       case 'between':
         return this.negate(this.call('between', this.bindAll([node.operand, node.low, node.high])), node.negated);
       case 'row':
         throw sqlErrors.operandColumns(1);
-      case 'exists':
-        return bindExists(this, node.query);
-      case 'subquery':
-        return bindScalarSubquery(this, node.query);
       case 'aggregate':
         return node.over === undefined ? bindAggregate(this, node) : bindWindowCall(this, node);
       case 'window-function':
@@ -340,7 +378,7 @@ export class ExpressionBinder implements EnclosingClause {
    */
   #bindHavingColumn(reference: ast.ColumnReference, { grouped, selected }: HavingColumns): Expression | undefined {
     const aliased = this.#resolveSelectAlias(reference);
-    const group = this.block.scope.restrictedTo(grouped).find(reference, this.clause);
+    const group = grouped.find(reference, this.clause);
     if (group !== undefined) {
       const column = this.#columnOf(group);
       const { name } = reference.name;
@@ -350,7 +388,7 @@ export class ExpressionBinder implements EnclosingClause {
       return column;
     }
     if (aliased !== undefined) return this.#rejectWindowAlias(aliased, reference);
-    const column = this.block.scope.restrictedTo(selected).find(reference, this.clause);
+    const column = selected.find(reference, this.clause);
     return column === undefined ? undefined : this.#columnOf(column);
   }
 

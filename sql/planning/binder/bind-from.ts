@@ -2,10 +2,10 @@
  * Binds the FROM clause (tables, views, derived tables, common table expressions and joins) to a plan and a name scope.
  */
 
-import { assertNever, defined } from '../../../base/index.ts';
+import { assertNever, defined, type Steps } from '../../../base/index.ts';
 import { type Expression, sqlErrors, type TableInfo } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
-import { plainColumn } from '../../../parser/index.ts';
+import { MAX_JOINED_TABLES, plainColumn } from '../../../parser/index.ts';
 import { isTemporaryTable } from '../../metadata/temporary-ids.ts';
 import { rejectMergeTable } from '../../schema/catalog/merged-tables.ts';
 import type { HistoricalSchema } from '../../schema/catalog/versions/past-schema.ts';
@@ -40,7 +40,7 @@ import {
   type QueryBlock,
   siblingBlock,
 } from './block.ts';
-import { isMaterializedQuery, roundMaterialized } from './materialization.ts';
+import { bindStoredQuery, isMaterializedQuery } from './materialization.ts';
 import { fullOuterJoin, lateralOuterJoin, outerJoin } from './outer-join.ts';
 import { originOf, valueType } from './result-columns.ts';
 import { checkLockedNames, lockSources, rowLock } from './row-locks.ts';
@@ -51,22 +51,34 @@ import { joinConditions } from './where-conditions.ts';
 const ROW_ID_NAME = '_tidb_rowid';
 
 /** `locking` applies to the tables that the clause names directly, not to those inside derived tables. */
-export function bindFrom(
+export function* bindFrom(
   context: BindContext,
   outerBlock: QueryBlock,
   references: readonly ast.TableReference[],
   locking: readonly ast.LockingClause[] = [],
-): BoundFrom {
+): Steps<BoundFrom> {
   const block = locking.length === 0 ? outerBlock : { ...outerBlock, locking };
+  checkTableCount(references);
   let bound: BoundFrom | undefined;
   for (const reference of references) {
-    const next = bindTableReference(context, block, reference, bound);
-    bound = bound === undefined ? next : crossJoin(bound, reference, next);
+    const next = yield* bindTableReference(context, block, reference, bound);
+    bound = bound === undefined ? next : context.expansion.join(crossJoin(bound, reference, next));
+    yield;
   }
   if (bound === undefined) return { plan: oneRow, scope: FromScope.empty };
   checkUniqueAliases(bound.scope.relations);
   checkLockedNames(bound.scope.relations, locking);
   return bound;
+}
+
+/** Throws 1116. */
+function checkTableCount(references: readonly ast.TableReference[]): void {
+  const pending = [...references];
+  let count = 0;
+  for (let next = pending.pop(); next !== undefined; next = pending.pop()) {
+    if (next.kind === 'join') pending.push(next.left, next.right);
+    else if (++count > MAX_JOINED_TABLES) throw sqlErrors.tooManyTables(MAX_JOINED_TABLES);
+  }
 }
 
 function crossJoin(left: BoundFrom, reference: ast.TableReference, right: BoundFrom): BoundFrom {
@@ -97,19 +109,19 @@ function checkUniqueAliases(relations: readonly Relation[]): void {
 }
 
 /** `left` holds the tables that a LATERAL reference may use. */
-function bindTableReference(
+function* bindTableReference(
   context: BindContext,
   block: QueryBlock,
   reference: ast.TableReference,
   left: BoundFrom | undefined,
-): BoundFrom {
+): Steps<BoundFrom> {
   switch (reference.kind) {
     case 'table':
-      return bindTable(context, block, reference);
+      return yield* bindTable(context, block, reference);
     case 'derived-table':
-      return bindDerived(context, block, reference, left);
+      return yield* bindDerived(context, block, reference, left);
     case 'join':
-      return bindJoin(context, block, reference, left);
+      return yield* bindJoin(context, block, reference, left);
     case 'json-table':
       return bindJsonTable(context, block, reference, left?.scope);
     default:
@@ -117,9 +129,10 @@ function bindTableReference(
   }
 }
 
-function bindTable(context: BindContext, block: QueryBlock, reference: ast.BaseTable): BoundFrom {
+function* bindTable(context: BindContext, block: QueryBlock, reference: ast.BaseTable): Steps<BoundFrom> {
   const { past, mayReadPast } = context.environment;
-  if (reference.asOf !== undefined && past !== undefined) return bindHistoricalTable(context, block, reference, past);
+  if (reference.asOf !== undefined && past !== undefined)
+    return yield* bindHistoricalTable(context, block, reference, past);
   if (reference.asOf !== undefined && mayReadPast !== true) {
     throw sqlErrors.invalidAsOf(
       'as of timestamp is allowed only in a standalone query, in INSERT ... SELECT and in CREATE TABLE ... SELECT.',
@@ -154,7 +167,7 @@ function bindTable(context: BindContext, block: QueryBlock, reference: ast.BaseT
   const bound =
     table.view === undefined
       ? bindStoredTable(context, table, relation, reference)
-      : bindView(context, table, relation);
+      : yield* bindView(context, table, relation);
   return lock === undefined ? bound : { ...bound, plan: lockSources(bound.plan, lock, context.lockingReads) };
 }
 
@@ -171,19 +184,20 @@ function refuseTableSample(context: BindContext): void {
 }
 
 /** Binds a table or view that a write reads AS OF a timestamp. A locking clause does not apply to it. */
-function bindHistoricalTable(
+function* bindHistoricalTable(
   context: BindContext,
   block: QueryBlock,
   reference: ast.BaseTable,
   past: HistoricalSchema,
-): BoundFrom {
+): Steps<BoundFrom> {
   const { schema, name } = reference.table;
   const { catalog, currentDatabase } = context.environment;
   const notStored = (): Error =>
     sqlErrors.invalidAsOf(`'${name.name}' has no history: it is not a permanent table or a view.`);
   const current = catalog.table(schema?.name ?? currentDatabase ?? '', name.name);
   if (current !== undefined && isTemporaryTable(current)) throw notStored();
-  const bound = context.withHistoricalSchema(past, () =>
+  const bound = yield* context.withHistoricalSchema(
+    past,
     bindTable(context, { ...block, locking: [] }, { ...reference, asOf: undefined }),
   );
   if (bound.plan.kind === 'virtual-source' || bound.plan.kind === 'cte-reference') throw notStored();
@@ -288,10 +302,10 @@ function checkIndexName(table: TableInfo, name: string, action: ast.IndexHint['a
   return wanted;
 }
 
-function bindView(context: BindContext, view: TableInfo, relation: Relation): BoundFrom {
-  const merged = context.bindMergedView(view, relation);
+function* bindView(context: BindContext, view: TableInfo, relation: Relation): Steps<BoundFrom> {
+  const merged = yield* context.bindMergedView(view, relation);
   if (merged !== undefined) return merged;
-  const bound = context.bindView(view, relation.database);
+  const bound = yield* context.bindView(view, relation.database);
   const names = view.view?.columns ?? [];
   const invalid = sqlErrors.viewInvalid(relation.database, view.name);
   if (names.length > 0 && names.length !== bound.output.length) throw invalid;
@@ -305,16 +319,16 @@ function bindView(context: BindContext, view: TableInfo, relation: Relation): Bo
   return asRelation({ ...bound, output }, names, relation);
 }
 
-function bindDerived(
+function* bindDerived(
   context: BindContext,
   block: QueryBlock,
   reference: ast.DerivedTable,
   left: BoundFrom | undefined,
-): BoundFrom {
+): Steps<BoundFrom> {
   const inner = reference.lateral
     ? newBlock({ ...block, scope: left?.scope ?? FromScope.empty }, block.ctes)
     : siblingBlock(block, block.ctes);
-  const query = roundMaterialized(context, reference.query, context.bindQuery(reference.query, inner));
+  const query = yield* bindStoredQuery(context, reference.query, inner);
   const bound = materializeIfNeeded(context, reference, query);
   for (const uid of inner.correlated) block.correlated.add(uid);
   if (left !== undefined) for (const column of left.scope.columns) block.correlated.delete(column.uid);
@@ -366,18 +380,18 @@ function bindCteReference(context: BindContext, named: CteBinding, alias: string
 
 /* ------------------------------------------------------------------ joins */
 
-function bindJoin(
+function* bindJoin(
   context: BindContext,
   block: QueryBlock,
   reference: ast.Join,
   outerLeft: BoundFrom | undefined,
-): BoundFrom {
-  const left = bindTableReference(context, block, reference.left, outerLeft);
+): Steps<BoundFrom> {
+  const left = yield* bindTableReference(context, block, reference.left, outerLeft);
   const visibleLeft = outerLeft === undefined ? left : { ...left, scope: outerLeft.scope.join(left.scope) };
   // The right table of a RIGHT or FULL JOIN is read by itself, so it cannot reference the left side.
   const isFirst = reference.type === 'right' || reference.type === 'full';
   warnOfFullAsAlias(context, reference);
-  const right = bindTableReference(context, block, reference.right, isFirst ? outerLeft : visibleLeft);
+  const right = yield* bindTableReference(context, block, reference.right, isFirst ? outerLeft : visibleLeft);
   const leftScope = reference.type === 'right' ? nullableScope(left.scope) : left.scope;
   const rightScope = reference.type === 'left' ? nullableScope(right.scope) : right.scope;
   // ON may reference the columns of both sides.
@@ -387,15 +401,18 @@ function bindJoin(
   const isCoalesced = names.length > 0 || (reference.natural && reference.type === 'right');
   const scope = isCoalesced ? coalescedScope(reference, leftScope, rightScope, names) : both;
   const applies: PendingApply[] = [];
-  const conditions = pairs.map((pair) => context.call('=', pair));
+  let conditions = pairs.map((pair) => context.call('=', pair));
   if (reference.on !== undefined) {
     const onBlock: QueryBlock = { ...block, scope: both };
     const binder = new ExpressionBinder({ context, block: onBlock, clause: 'on clause', applies });
-    conditions.push(...joinConditions(binder.bind(reference.on), both));
+    yield* binder.bindAhead(reference.on);
+    conditions = conditions.concat(joinConditions(binder.bind(reference.on), both));
   }
   const plan = joinPlans(context, reference, left.plan, right.plan, conditions, applies);
-  if (reference.type !== 'full') return { plan, scope };
-  return withFullJoinScope(context, reference, plan, left, right);
+  yield;
+  return context.expansion.join(
+    reference.type === 'full' ? withFullJoinScope(context, reference, plan, left, right) : { plan, scope },
+  );
 }
 
 /** `a FULL JOIN b USING (…)` is an inner join in MySQL, with FULL as an alias, which is rarely what was meant. */
@@ -429,7 +446,8 @@ function withFullJoinScope(
   const common = values.map(({ type }, i) =>
     computedColumn({ uid: context.nextUid(), type, name: sources[i]?.[0]?.name ?? '' }, { alias: '', database: '' }),
   );
-  const rest = both.visible.filter((column) => !sources.some((pair) => pair.includes(column)));
+  const merged = new Set(sources.flat());
+  const rest = both.visible.filter((column) => !merged.has(column));
   const columns = [...plan.columns, ...common.map(({ uid, type, name }) => ({ uid, type, name }))];
   return {
     plan: project(plan, columns, [...plan.columns.map(columnOf), ...values]),

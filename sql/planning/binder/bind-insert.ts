@@ -3,7 +3,7 @@
  * columns by offset.
  */
 
-import { mapInSteps, runToCompletion, type Steps } from '../../../base/index.ts';
+import { findDuplicate, mapInSteps, runToCompletion, type Steps } from '../../../base/index.ts';
 import {
   type ColumnInfo,
   type Expression,
@@ -13,6 +13,7 @@ import {
   type TableInfo,
 } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
+import { findNamed } from '../../schema/find-named.ts';
 import { columnAt } from '../plan/expressions.ts';
 import type { LogicalPlan } from '../plan/logical-plan.ts';
 import { oneRow, type PendingApply } from '../plan/plan-builders.ts';
@@ -104,7 +105,7 @@ export function* bindInsert(node: ast.Insert, environment: PlanEnvironment): Ste
   if (source.kind === 'query') {
     const isOwn = (reference: ast.ColumnReference): boolean => isTargetOrAliasColumn(node, named.table, reference);
     const { query: own, added } = upsertSource(source.query, node.onDuplicateKeyUpdate, isOwn);
-    const bound = context.bindQuery(own, newBlock(undefined, undefined));
+    const bound = yield* context.bindQuery(own, newBlock(undefined, undefined));
     reportAmbiguousNames(environment, own, node.onDuplicateKeyUpdate, isOwn, bound.from ?? FromScope.empty);
     if (bound.output.length !== offsets.length + added.length) throw sqlErrors.wrongValueCountOnRow(1);
     const generated = table.columns.find(
@@ -130,8 +131,16 @@ export function* bindInsert(node: ast.Insert, environment: PlanEnvironment): Ste
   const ownRows = source.kind === 'rows' ? yield* bindRows(context, source, named, offsets) : NO_ROWS;
   context.growingTable = undefined;
   const earlierSubqueries = context.initialSubqueries.length;
-  const onDuplicate = node.onDuplicateKeyUpdate.map((assignment) => {
-    const bound = bindOnDuplicateKeyUpdate(context, node, target, read, assignment);
+  let upsertScope: FromScope | undefined;
+  const onDuplicate = yield* mapInSteps(node.onDuplicateKeyUpdate, (assignment) => {
+    upsertScope ??= scopeOfUpsert(node, target, read);
+    const binder = rowBinder(
+      context,
+      upsertScope,
+      defaultAndValuesResolver(context, named, named.table.columns.length),
+    );
+    const offset = columnOffset(named.table, assignment.column);
+    const bound = { offset, value: bindItem(binder, assignment.value, named.table, offset) };
     const changed = named.table.columns[bound.offset]?.name ?? '';
     context.requireNamedColumnAccess(privilegeTargetOf(named.database, named.table), changed, 'UPDATE');
     return bound;
@@ -186,8 +195,7 @@ function isTargetOrAliasColumn(
   { table: qualifier, name }: ast.ColumnReference,
 ): boolean {
   if (qualifier !== undefined) return qualifier.name === table.name || qualifier.name === rowAlias?.name.name;
-  const columns = [...table.columns, ...(rowAlias?.columns ?? [])];
-  return columns.some((column) => column.name.toLowerCase() === name.name.toLowerCase());
+  return (findNamed(table.columns, name.name) ?? findNamed(rowAlias?.columns ?? [], name.name)) !== undefined;
 }
 
 /** Throws 1423 if a column that the view omits has no default value. */
@@ -298,8 +306,7 @@ function targetOffsets(node: Pick<ast.Insert, 'columns'>, { named, order }: Inse
 }
 
 export function columnOffset(table: TableInfo, reference: ast.ColumnReference): number {
-  const name = reference.name.name.toLowerCase();
-  const column = table.columns.find((candidate) => candidate.name.toLowerCase() === name);
+  const column = findNamed(table.columns, reference.name.name);
   if (column === undefined || column.state !== 'public' || column.isIndexExpression === true) {
     throw sqlErrors.badField(reference.name.name, 'field list');
   }
@@ -433,13 +440,8 @@ export function defaultAndValuesResolver(
   };
 }
 
-function bindOnDuplicateKeyUpdate(
-  context: BindContext,
-  node: ast.Insert,
-  target: InsertTarget,
-  read: FromScope,
-  assignment: ast.Assignment,
-): BoundAssignment {
+/** Returns the columns that ON DUPLICATE KEY UPDATE can read. */
+function scopeOfUpsert(node: ast.Insert, target: InsertTarget, read: FromScope): FromScope {
   const { named } = target;
   const { table } = named;
   const base = table.columns.length;
@@ -449,9 +451,7 @@ function bindOnDuplicateKeyUpdate(
     const names = rowAliasColumnNames(node, target, node.rowAlias.columns);
     scope = scope.join(tableScope(named, node.rowAlias.name.name, base, names));
   }
-  const binder = rowBinder(context, scope, defaultAndValuesResolver(context, named, base));
-  const offset = columnOffset(table, assignment.column);
-  return { offset, value: bindItem(binder, assignment.value, table, offset) };
+  return scope;
 }
 
 function rowAliasColumnNames(
@@ -460,9 +460,10 @@ function rowAliasColumnNames(
   columns: readonly ast.Identifier[],
 ): readonly string[] | undefined {
   if (columns.length === 0) return undefined;
-  const twice = columns.find(({ name }, i) => columns.findIndex((other) => other.name === name) < i);
+  const twice = findDuplicate(columns, ({ name }) => name);
   if (twice !== undefined) throw sqlErrors.dupFieldName(twice.name);
   const offsets = targetOffsets(node, target);
   if (columns.length !== offsets.length) throw sqlErrors.viewWrongList();
-  return target.named.table.columns.map(({ name }, offset) => columns[offsets.indexOf(offset)]?.name ?? name);
+  const aliases = new Map(offsets.map((offset, i) => [offset, columns[i]?.name]));
+  return target.named.table.columns.map(({ name }, offset) => aliases.get(offset) ?? name);
 }

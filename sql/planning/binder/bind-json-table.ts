@@ -50,6 +50,7 @@ class JsonTableColumnBinder {
   readonly columns: PlanColumn[] = [];
   readonly #context: BindContext;
   readonly #alias: string;
+  readonly #names = new Set<string>();
   #pathCount = 0;
 
   constructor(context: BindContext, alias: string) {
@@ -70,7 +71,7 @@ class JsonTableColumnBinder {
 
   #bindColumn(column: Exclude<ast.JsonTableColumn, { kind: 'nested' }>): JsonTablePathClause['columns'][number] {
     const { name } = column.name;
-    if (this.columns.some((other) => other.name.toLowerCase() === name.toLowerCase()))
+    if (this.#names.add(name.toLowerCase()).size <= this.columns.length)
       throw sqlErrors.dupFieldName(name);
     const at = this.columns.length;
     const type =

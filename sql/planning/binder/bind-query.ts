@@ -3,7 +3,7 @@
  * binder files reach `bindQuery` through the context, which avoids import cycles.
  */
 
-import { assertNever } from '../../../base/index.ts';
+import { assertNever, mapInSteps, mapSteps, runToCompletion, type Steps } from '../../../base/index.ts';
 import {
   aggregateTypes,
   castToResultColumn,
@@ -31,34 +31,37 @@ import {
   type QueryBlock,
   siblingBlock,
 } from './block.ts';
-import { isMaterializedQuery, roundMaterialized } from './materialization.ts';
+import { bindStoredQuery, isMaterializedQuery } from './materialization.ts';
 import { checkRecursiveStep, countCteReferences } from './recursive-step.ts';
 import { FromScope } from './scope.ts';
 
 const NO_TRAILING_CLAUSES: TrailingClauses = { orderBy: [], limit: undefined, locking: [] };
 
 /** Binds a query into `block`, whose `outer` and `ctes` determine what the query may reference. */
-export function bindQuery(context: BindContext, node: ast.QueryExpression, block: QueryBlock): BoundQuery {
-  return context.withNestedQuery(() => {
-    const ctes = node.with === undefined ? block.ctes : bindWith(context, node.with, block);
-    return bindBody(context, node.body, { ...block, ctes }, node);
-  });
+export function* bindQuery(context: BindContext, node: ast.QueryExpression, block: QueryBlock): Steps<BoundQuery> {
+  const ctes = node.with === undefined ? block.ctes : yield* bindWith(context, node.with, block);
+  return yield* bindBody(context, node.body, { ...block, ctes }, node);
 }
 
-function bindBody(context: BindContext, body: ast.QueryBody, block: QueryBlock, tail: TrailingClauses): BoundQuery {
+function* bindBody(
+  context: BindContext,
+  body: ast.QueryBody,
+  block: QueryBlock,
+  tail: TrailingClauses,
+): Steps<BoundQuery> {
   switch (body.kind) {
     case 'select':
-      return bindSelect(context, block, body, tail);
+      return yield* bindSelect(context, block, body, tail);
     case 'set-operation':
       checkGlobalOrder(tail.orderBy, sqlErrors.aggregateOrderForUnion);
-      return applyTrailingClauses(context, block, bindSetOperation(context, body, block), tail);
+      return applyTrailingClauses(context, block, yield* bindSetOperation(context, body, block), tail);
     case 'values':
-      return applyTrailingClauses(context, block, bindValues(context, body, block), tail);
+      return applyTrailingClauses(context, block, yield* bindValues(context, body, block), tail);
     case 'table-query':
-      return bindSelect(context, block, selectAllFrom(body), tail);
+      return yield* bindSelect(context, block, selectAllFrom(body), tail);
     case 'query':
       checkGlobalOrder(tail.orderBy, sqlErrors.aggregateOrderNonAggQuery);
-      return applyTrailingClauses(context, block, bindQuery(context, body, setOperandBlock(block)), tail);
+      return applyTrailingClauses(context, block, yield* context.bindQuery(body, setOperandBlock(block)), tail);
     default:
       return assertNever(body);
   }
@@ -118,11 +121,11 @@ function applyTrailingClauses(
 
 /* ------------------------------------------------------------------ VALUES and set operations */
 
-function bindValues(context: BindContext, node: ast.ValuesRows, block: QueryBlock): BoundQuery {
+function* bindValues(context: BindContext, node: ast.ValuesRows, block: QueryBlock): Steps<BoundQuery> {
   const applies: PendingApply[] = [];
   const binder = new ExpressionBinder({ context, block, clause: 'field list', applies, literals: 'constant' });
   const subqueries: PendingApply[][] = [];
-  const rows = node.rows.map((row) => {
+  const rows = yield* mapInSteps(node.rows, (row) => {
     const values = binder.bindAll(row);
     subqueries.push(applies.splice(0));
     return values;
@@ -133,7 +136,7 @@ function bindValues(context: BindContext, node: ast.ValuesRows, block: QueryBloc
   });
   if (width === 0) throw sqlErrors.tableValueConstructorMustHaveColumns();
   const columns = commonColumns(context, rows, 'VALUES', (i) => `column_${i}`);
-  const converted = rows.map((row) => castRow(row, columns));
+  const converted = yield* mapInSteps(rows, (row) => castRow(row, columns));
   const rowQuery = (row: readonly Expression[], i: number): LogicalPlan =>
     project(applyPending(oneRow, subqueries[i] ?? []), freshColumns(columns, context), row);
   const plan: LogicalPlan = subqueries.every(({ length }) => length === 0)
@@ -190,8 +193,8 @@ function withoutRedundantOrderBy(body: ast.QueryBody): ast.QueryBody {
   return body.kind === 'query' && body.limit === undefined ? { ...body, orderBy: [] } : body;
 }
 
-function bindSetOperation(context: BindContext, node: ast.SetOperation, block: QueryBlock): BoundQuery {
-  const branches = operandsOf(node).map((body) =>
+function* bindSetOperation(context: BindContext, node: ast.SetOperation, block: QueryBlock): Steps<BoundQuery> {
+  const branches = yield* mapSteps(operandsOf(node), (body) =>
     bindBody(context, withoutRedundantOrderBy(body), setOperandBlock(block), NO_TRAILING_CLAUSES),
   );
   return buildSetOperation(context, node.operator, node.all, branches);
@@ -219,21 +222,21 @@ function castSetOperand(context: BindContext, branch: BoundQuery, columns: reado
 
 /* ------------------------------------------------------------------ WITH */
 
-export function bindWith(context: BindContext, clause: ast.WithClause, block: QueryBlock): CteScope {
+export function* bindWith(context: BindContext, clause: ast.WithClause, block: QueryBlock): Steps<CteScope> {
   const level: CteScope = { parent: block.ctes, tables: new Map() };
   for (const table of clause.tables) {
     const key = table.name.name;
     if (level.tables.has(key)) throw sqlErrors.nonUniqTable(table.name.name);
     const recursive = clause.recursive && countCteReferences(table.query, key) > 0;
     const before = context.expansion.namedQueryCount;
-    const bindIn = (ctes: CteScope | undefined): BoundQuery =>
-      roundMaterialized(context, table.query, context.bindQuery(table.query, cteBlock(block, ctes)));
-    const bound = recursive ? bindRecursiveCte(context, table, block, level) : bindIn(level);
+    const bindIn = (ctes: CteScope | undefined): Steps<BoundQuery> =>
+      bindStoredQuery(context, table.query, cteBlock(block, ctes));
+    const bound = yield* recursive ? bindRecursiveCte(context, table, block, level) : bindIn(level);
     const binding = { ...cteBinding(table, bound), queries: 1 + context.expansion.namedQueryCount - before };
     const isCheap = !recursive && binding.definition.isKept !== true && isSingleTablePipeline(bound.plan);
     // Rebinding excludes this WITH clause from the scope, because a later CTE may have the same name as the table that
     // is read.
-    const another = (): CteBinding => cteBinding(table, bindIn(block.ctes));
+    const another = (): CteBinding => cteBinding(table, runToCompletion(bindIn(block.ctes)));
     level.tables.set(key, isCheap ? { ...binding, another } : binding);
   }
   return level;
@@ -263,12 +266,12 @@ function withCteColumnNames({ output }: BoundQuery, table: ast.CommonTableExpres
 }
 
 /** Binds a recursive CTE, `seed UNION [ALL] step`. The column types are those of the seed, made nullable. */
-function bindRecursiveCte(
+function* bindRecursiveCte(
   context: BindContext,
   table: ast.CommonTableExpression,
   block: QueryBlock,
   scope: CteScope,
-): BoundQuery {
+): Steps<BoundQuery> {
   const name = table.name.name;
   const body = table.query.body;
   if (body.kind !== 'set-operation' || body.operator !== 'union') throw sqlErrors.cteRecursiveRequiresUnion(name);
@@ -276,11 +279,13 @@ function bindRecursiveCte(
   const stepAt = operands.findIndex((operand) => countCteReferences(operand, name) > 0);
   if (stepAt <= 0) throw sqlErrors.cteRecursiveRequiresNonrecursiveFirst(name);
   for (const operand of operands.slice(stepAt)) checkRecursiveStep(operand, name);
-  const bindAll = (bodies: readonly ast.QueryBody[], ctes: CteScope): BoundQuery => {
-    const bound = bodies.map((operand) => bindBody(context, operand, cteBlock(block, ctes), NO_TRAILING_CLAUSES));
+  function* bindAll(bodies: readonly ast.QueryBody[], ctes: CteScope): Steps<BoundQuery> {
+    const bound = yield* mapSteps(bodies, (operand) =>
+      bindBody(context, operand, cteBlock(block, ctes), NO_TRAILING_CLAUSES),
+    );
     return bound.length === 1 ? (bound[0] as BoundQuery) : buildSetOperation(context, 'union', true, bound);
-  };
-  const seed = bindAll(operands.slice(0, stepAt), scope);
+  }
+  const seed = yield* bindAll(operands.slice(0, stepAt), scope);
   const output = withCteColumnNames(seed, table).map((item): OutputColumn => {
     const type = { ...item.column.type, nullable: true };
     return { ...item, column: { uid: context.nextUid(), type, name: item.name } };
@@ -288,7 +293,7 @@ function bindRecursiveCte(
   const columns = output.map((item) => item.column);
   const working: CteDefinition = { name, plan: undefined, references: 0 };
   const inner: CteScope = { parent: scope, tables: new Map([[name, { definition: working, output }]]) };
-  const step = bindAll(operands.slice(stepAt), inner);
+  const step = yield* bindAll(operands.slice(stepAt), inner);
   if (step.output.length !== columns.length) throw sqlErrors.wrongNumberOfColumnsInSelect();
   const plan: LogicalPlan = {
     kind: 'recursive-cte',

@@ -3,6 +3,7 @@
  * with stored function calls or subqueries that depend on the row is a query of its own (`row-subquery.ts`).
  */
 
+import { runToCompletion } from '../../../base/index.ts';
 import { type Expression, sqlErrors } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
 import type { ResultColumn } from '../../statement/result.ts';
@@ -106,7 +107,7 @@ function bindReturning(
 ): BoundReturning {
   const applies: PendingApply[] = [];
   const binder = new ExpressionBinder({ context, block, clause: 'field list', applies, literals: 'constant' });
-  const selected = bindSelectList(block, list, binder);
+  const selected = runToCompletion(bindSelectList(block, list, binder));
   const positions = new Map<number, number>();
   const taken = new Set<PendingApply>();
   const items = selected.map(({ expression }) => {

@@ -4,7 +4,7 @@
  * determine its output.
  */
 
-import { flatMap } from '../../../base/index.ts';
+import { flatMap, mapInSteps, type Steps } from '../../../base/index.ts';
 import { type Expression, sqlErrors } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
 import { ExpressionIndex } from '../plan/expression-index.ts';
@@ -24,7 +24,7 @@ import { bindSortItem } from './bind-aggregate.ts';
 import type { BindContext } from './bind-context.ts';
 import { ExpressionBinder, type ExpressionBinderOptions } from './bind-expression.ts';
 import { bindFrom } from './bind-from.ts';
-import { checkNamedWindows } from './bind-window.ts';
+import { checkNamedWindows, checkWindowCount } from './bind-window.ts';
 import type { AggregateCollector, BoundQuery, QueryBlock, WindowCollector } from './block.ts';
 import {
   type BlockExpressions,
@@ -53,13 +53,13 @@ export type TrailingClauses = Pick<ast.QueryExpression, 'orderBy' | 'limit' | 'l
 /** The subqueries found in a block's expressions, grouped by the stage that computes them. */
 type SubqueriesByStage = Record<'where' | 'group' | 'select' | 'having', PendingApply[]>;
 
-export function bindSelect(
+export function* bindSelect(
   context: BindContext,
   block: QueryBlock,
   node: ast.Select,
   tail: TrailingClauses,
-): BoundQuery {
-  const bound = bindFrom(context, block, node.from, tail.locking);
+): Steps<BoundQuery> {
+  const bound = yield* bindFrom(context, block, node.from, tail.locking);
   const { scope } = bound;
   let plan = applyHints(bound.plan, node, context);
   block.scope = scope;
@@ -74,21 +74,29 @@ export function bindSelect(
 
   if (node.where !== undefined) {
     const binder = new ExpressionBinder({ ...base, clause: 'where clause', applies: stages.where });
+    yield* binder.bindAhead(node.where);
     const conditions = whereConditions(binder.bind(node.where), block);
     plan = select(applyPending(plan, stages.where), conditions);
   }
 
   const clauses = { ...base, aggregates, windows };
   const literals = selectListMode(node, tail.orderBy);
-  const items = bindSelectList(block, node.items, new ExpressionBinder({ ...clauses, literals }));
+  const items = yield* bindSelectList(block, node.items, new ExpressionBinder({ ...clauses, literals }));
   const groupBy = bindGroupBy(context, node, items, { ...clauses, applies: stages.group });
   if (node.windows.length > 0) checkNamedWindows(windows);
-  const having = bindHaving(node, items, groupBy, { ...clauses, clause: 'having clause', applies: stages.having });
+  const having =
+    node.having === undefined
+      ? []
+      : yield* bindHaving(node.having, items, groupBy, { ...clauses, clause: 'having clause', applies: stages.having });
   const qualify = bindQualify(node, { ...clauses, applies: stages.having });
   const isAggregated = node.groupBy !== undefined || aggregates.calls.length > 0;
   block.isUngrouped = !isAggregated && !node.distinct;
-  const requests = bindOrderBy(tail.orderBy, items, { ...clauses, clause: 'order clause' }, isAggregated);
+  const requests =
+    tail.orderBy.length === 0
+      ? []
+      : yield* bindOrderBy(tail.orderBy, items, { ...clauses, clause: 'order clause' }, isAggregated);
 
+  yield;
   const anyValues = new Set(flatMap(requests, ({ item }) => argumentsOfAnyValue(item.expression)));
   let stage: BlockExpressions = {
     items,
@@ -128,12 +136,13 @@ export function bindSelect(
   const { indexed } = scope;
   if (indexed.length === 0 || isAggregated || node.distinct) return query;
   const columns = items.map(({ expression }) =>
-    scope.columns.find(({ uid }) => expression.kind === 'column' && uid === expression.index),
+    expression.kind === 'column' ? scope.withUid(expression.index) : undefined,
   );
   return { ...query, passed: { indexed, columns } };
 }
 
 function newWindowCollector(node: ast.Select): WindowCollector {
+  checkWindowCount(node.windows.length);
   const named = new Map<string, ast.WindowSpecification>();
   for (const { name, specification } of node.windows) {
     if (named.has(name.name.toLowerCase())) throw sqlErrors.windowDuplicateName(name.name);
@@ -151,24 +160,28 @@ function isDistinctByGroups(node: ast.Select, items: readonly SelectItem[], grou
 
 /* ------------------------------------------------------------------ select list */
 
-export function bindSelectList(
+const ITEMS_PER_STEP = 16;
+
+export function* bindSelectList(
   block: QueryBlock,
   list: readonly ast.SelectItem[],
   binder: ExpressionBinder,
-): readonly SelectItem[] {
+): Steps<readonly SelectItem[]> {
   const items: SelectItem[] = [];
   for (const [i, item] of list.entries()) {
     block.aliases.setUnboundItems(list, i);
+    if (item.kind === 'expression') yield* binder.bindAhead(item.expression);
     const bound = item.kind === 'wildcard' ? expandWildcard(binder, item) : [bindSelectItem(block, item, binder)];
     const isComputed = item.kind === 'expression' && item.expression.kind !== 'column';
     for (const { name, expression } of bound) block.aliases.add(name, expression, isComputed);
+    if (items.length + bound.length > MAX_RESULT_COLUMNS) throw sqlErrors.tooManyFields();
     items.push(...bound);
+    if (i % ITEMS_PER_STEP === ITEMS_PER_STEP - 1) yield;
   }
   block.aliases.setUnboundItems([], 0);
   // Only tables created by earlier versions can lack a visible column. A client would read zero columns as "no result
   // set".
   if (items.length === 0) throw sqlErrors.noTablesUsed();
-  if (items.length > MAX_RESULT_COLUMNS) throw sqlErrors.tooManyFields();
   return items;
 }
 
@@ -285,15 +298,20 @@ function groupByItemName(expression: ast.Expression, items: readonly SelectItem[
   return items[(ordinalOf(expression) ?? 0) - 1]?.name ?? '';
 }
 
-function bindHaving(
-  node: ast.Select,
+function* bindHaving(
+  condition: ast.Expression,
   items: readonly SelectItem[],
   groupBy: readonly Expression[],
   options: ExpressionBinderOptions,
-): readonly Expression[] {
-  if (node.having === undefined) return [];
-  const having = { grouped: bareColumnUids(groupBy), selected: bareColumnUids(items.map((item) => item.expression)) };
-  return conjuncts(new ExpressionBinder({ ...options, having }).bind(node.having));
+): Steps<readonly Expression[]> {
+  const { scope } = options.block;
+  const having = {
+    grouped: scope.restrictedTo(bareColumnUids(groupBy)),
+    selected: scope.restrictedTo(bareColumnUids(items.map((item) => item.expression))),
+  };
+  const binder = new ExpressionBinder({ ...options, having });
+  yield* binder.bindAhead(condition);
+  return conjuncts(binder.bind(condition));
 }
 
 /** Throws 1221 if neither the select list nor the condition has a window function. */
@@ -310,17 +328,16 @@ function bindQualify(node: ast.Select, options: ExpressionBinderOptions): readon
   return conjuncts(condition);
 }
 
-function bindOrderBy(
+function* bindOrderBy(
   orderBy: readonly ast.OrderItem[],
   items: readonly SelectItem[],
   options: ExpressionBinderOptions,
   isAggregated: boolean,
-): readonly SortRequest[] {
-  if (orderBy.length === 0) return [];
+): Steps<readonly SortRequest[]> {
   const binder = new ExpressionBinder({ ...options, aliases: 'fallback', literals: 'constant' });
   const aliasBinder = new ExpressionBinder({ ...options, aliases: 'first', literals: 'constant' });
   let positions: ExpressionIndex<number> | undefined;
-  return orderBy.map((node, i) => {
+  return yield* mapInSteps(orderBy, (node, i): SortRequest => {
     const ordinal = ordinalOf(node.expression);
     if (ordinal !== undefined) {
       const item = items[ordinal - 1];

@@ -4,6 +4,8 @@
  * row. The expression then reads that operator's output column.
  */
 
+import { checkSubqueryCount } from '../plan/expansion-limit.ts';
+import { runToCompletion, type Steps } from '../../../base/index.ts';
 import {
   asNullable,
   booleanType,
@@ -30,11 +32,27 @@ interface Subquery extends BoundQuery {
   readonly isCorrelated: boolean;
 }
 
+export type SubqueryNode = Extract<ast.Expression, { readonly query: ast.QueryExpression }>;
+
+export function* bindSubquery(binder: ExpressionBinder, node: SubqueryNode): Steps<Expression> {
+  switch (node.kind) {
+    case 'quantified':
+      return yield* bindQuantified(binder, node.left, node.query, node.operator, node.quantifier);
+    case 'in-subquery':
+      return binder.negate(yield* bindQuantified(binder, node.operand, node.query, '=', 'any'), node.negated);
+    case 'exists':
+      return yield* bindExists(binder, node.query);
+    case 'subquery':
+      return yield* bindScalarSubquery(binder, node.query);
+  }
+}
+
 /** Binds a subquery nested in the binder's block, and determines whether it is correlated. */
-function bindNestedQuery(binder: ExpressionBinder, query: ast.QueryExpression): Subquery {
+function* bindNestedQuery(binder: ExpressionBinder, query: ast.QueryExpression): Steps<Subquery> {
   const { context, block } = binder;
+  checkSubqueryCount(binder.options.applies.length);
   const inner: QueryBlock = { ...newBlock(block, block.ctes), enclosing: binder };
-  const bound = context.bindQuery(query, inner);
+  const bound = yield* context.bindQuery(query, inner);
   const { plan } = bound;
   const isCorrelated =
     inner.correlated.size > 0 ||
@@ -62,8 +80,8 @@ function valueColumn(column: PlanColumn): Expression {
   return { ...columnOf(column), coercibility: column.coercibility };
 }
 
-export function bindScalarSubquery(binder: ExpressionBinder, node: ast.QueryExpression): Expression {
-  const query = bindNestedQuery(binder, node);
+function* bindScalarSubquery(binder: ExpressionBinder, node: ast.QueryExpression): Steps<Expression> {
+  const query = yield* bindNestedQuery(binder, node);
   if (query.output.length !== 1) throw sqlErrors.operandColumns(1);
   const value = scalarColumns(binder, query)[0] as Expression;
   if (value.kind === 'parameter' && alwaysReturnsRow(node) && query.plan.kind === 'projection')
@@ -109,9 +127,9 @@ function predicateColumnOf(column: PlanColumn): Expression {
   return { ...columnOf(column), isPredicate: true };
 }
 
-export function bindExists(binder: ExpressionBinder, node: ast.QueryExpression): Expression {
+function* bindExists(binder: ExpressionBinder, node: ast.QueryExpression): Steps<Expression> {
   const { context } = binder;
-  const query = bindNestedQuery(binder, withoutOrder(replaceTablelessWildcard(node)));
+  const query = yield* bindNestedQuery(binder, withoutOrder(replaceTablelessWildcard(node)));
   const type = booleanType();
   if (!query.isCorrelated)
     return { ...planUncorrelatedSubquery(binder, 'exists', query.plan, type), isPredicate: true };
@@ -147,17 +165,17 @@ function isEmptyList({ body, orderBy }: ast.QueryExpression): boolean {
   return !hasClauses && body.items.every((item) => item.kind !== 'wildcard' && item.expression.kind === 'null');
 }
 
-export function bindQuantified(
+function* bindQuantified(
   binder: ExpressionBinder,
   operand: ast.Expression,
   queryNode: ast.QueryExpression,
   operator: ast.ComparisonOperator,
   quantifier: 'any' | 'all',
-): Expression {
+): Steps<Expression> {
   const left = bindOperand(binder, operand);
   const comparesRows = operator === (quantifier === 'any' ? '=' : '<>');
   if (left.length > 1 && !comparesRows) throw sqlErrors.operandColumns(1);
-  const query = bindNestedQuery(binder, withoutOrder(queryNode));
+  const query = yield* bindNestedQuery(binder, withoutOrder(queryNode));
   if (query.output.length !== left.length) throw sqlErrors.operandColumns(left.length);
   const right = query.output.map(({ column }) => valueColumn(column));
   // x < ALL (q) is NOT (x >= ANY (q)).
@@ -176,6 +194,6 @@ export function bindOperand(binder: ExpressionBinder, node: ast.Expression): Exp
   if (node.kind === 'row') {
     return node.items.flatMap((item) => (item.kind === 'row' ? bindOperand(binder, item) : [binder.bind(item)]));
   }
-  if (node.kind === 'subquery') return scalarColumns(binder, bindNestedQuery(binder, node.query));
+  if (node.kind === 'subquery') return scalarColumns(binder, runToCompletion(bindNestedQuery(binder, node.query)));
   return [binder.bind(node)];
 }

@@ -2,7 +2,7 @@
  * Binds views. A view's SELECT is parsed and bound at each reference, with the view's database as the current database.
  */
 
-import { flatMap } from '../../../base/index.ts';
+import { flatMap, type Steps } from '../../../base/index.ts';
 import { type Expression, sqlErrors, type TableInfo } from '../../../engine/index.ts';
 import { parse, type Select } from '../../../parser/index.ts';
 import { readPrivileges } from '../../schema/privilege/read-tables.ts';
@@ -14,7 +14,7 @@ import type { BindContext, ViewSettings } from './bind-context.ts';
 import { ExpressionBinder } from './bind-expression.ts';
 import { bindFrom } from './bind-from.ts';
 import { type BoundFrom, type BoundQuery, newBlock } from './block.ts';
-import { roundMaterialized } from './materialization.ts';
+import { bindStoredQuery } from './materialization.ts';
 import { type MergedView, tablesOf } from './merged-view.ts';
 import { FromScope, type Relation, type ScopeColumn } from './scope.ts';
 import { mergeableSelect } from './updatable-view.ts';
@@ -37,22 +37,27 @@ export function viewSettingsOf(view: TableInfo, database: string): ViewSettings 
 }
 
 /** Runs `bind` with the settings of a view, and with its definer's privileges unless it has SQL SECURITY INVOKER. */
-function inView<T>(context: BindContext, table: TableInfo, database: string, query: object, bind: () => T): T {
+function inView<T>(context: BindContext, table: TableInfo, database: string, query: object, bind: Steps<T>): Steps<T> {
   const { security, definer } = table.view ?? {};
   const settings = viewSettingsOf(table, database);
   const requirement = { database, view: table.name, definer: security === 'INVOKER' ? undefined : definer };
-  return context.inView(requirement, settings, () => {
+  function* withPrivileges(): Steps<T> {
     context.environment.needs.push(...readPrivileges(query, settings.currentDatabase));
-    return bind();
-  });
+    return yield* bind;
+  }
+  return context.inView(requirement, settings, withPrivileges());
 }
 
-export function bindView(context: BindContext, view: TableInfo, database: string): BoundQuery {
+export function* bindView(context: BindContext, view: TableInfo, database: string): Steps<BoundQuery> {
   const statement = parse(view.view?.select ?? '', {});
   if (statement.kind !== 'query') throw sqlErrors.viewInvalid(database, view.name);
   try {
-    return inView(context, view, database, statement, () =>
-      roundMaterialized(context, statement, context.bindQuery(statement, newBlock(undefined, undefined))),
+    return yield* inView(
+      context,
+      view,
+      database,
+      statement,
+      bindStoredQuery(context, statement, newBlock(undefined, undefined)),
     );
   } catch (error) {
     if (isUnknownNameError(error)) throw sqlErrors.viewInvalid(database, view.name);
@@ -74,17 +79,21 @@ function isUnknownNameError(error: unknown): boolean {
 /**
  * Returns undefined if the view is not updatable. Otherwise adds it to the statement's merged views.
  */
-export function bindMergedView(context: BindContext, view: TableInfo, relation: Relation): BoundFrom | undefined {
+export function* bindMergedView(
+  context: BindContext,
+  view: TableInfo,
+  relation: Relation,
+): Steps<BoundFrom | undefined> {
   const node = view.view && mergeableSelect(view.view);
-  if (node === undefined) return undefined;
-  const { database } = relation;
-  return inView(context, view, database, node, () => {
-    const bound = bindSelect(context, node);
-    context.mergedViews?.set(relation, mergedView(context, view, database, bound));
-    const names = view.view?.columns ?? [];
-    const columns = bound.columns.map((column, i) => ({ ...column, name: names[i] ?? column.name, relation }));
-    return { plan: bound.plan, scope: FromScope.of(columns, relation) };
-  });
+  return node && (yield* inView(context, view, relation.database, node, mergeView(context, view, relation, node)));
+}
+
+function* mergeView(context: BindContext, view: TableInfo, relation: Relation, node: Select): Steps<BoundFrom> {
+  const bound = yield* bindSelect(context, node);
+  context.mergedViews?.set(relation, mergedView(context, view, relation.database, bound));
+  const names = view.view?.columns ?? [];
+  const columns = bound.columns.map((column, i) => ({ ...column, name: names[i] ?? column.name, relation }));
+  return { plan: bound.plan, scope: FromScope.of(columns, relation) };
 }
 
 interface BoundSelect {
@@ -95,9 +104,9 @@ interface BoundSelect {
   readonly columns: readonly Omit<ScopeColumn, 'relation'>[];
 }
 
-function bindSelect(context: BindContext, node: Select): BoundSelect {
+function* bindSelect(context: BindContext, node: Select): Steps<BoundSelect> {
   const block = newBlock(undefined, undefined);
-  const from = bindFrom(context, block, node.from);
+  const from = yield* bindFrom(context, block, node.from);
   block.scope = from.scope;
   const applies: PendingApply[] = [];
   const binder = new ExpressionBinder({ context, block, clause: 'where clause', applies });
@@ -107,7 +116,7 @@ function bindSelect(context: BindContext, node: Select): BoundSelect {
   const columns = flatMap(node.items, (item): readonly Omit<ScopeColumn, 'relation'>[] => {
     if (item.kind === 'wildcard') return from.scope.expand(item.schema?.name, item.table?.name) ?? [];
     const bound = items.bind(item.expression);
-    const plain = bound.kind === 'column' ? from.scope.columns.find(({ uid }) => uid === bound.index) : undefined;
+    const plain = bound.kind === 'column' ? from.scope.withUid(bound.index) : undefined;
     if (plain !== undefined) return [plain];
     const column = { uid: context.nextUid(), type: bound.type, name: item.name };
     computed.set(column, bound);
@@ -120,8 +129,7 @@ function bindSelect(context: BindContext, node: Select): BoundSelect {
 function mergedView(context: BindContext, view: TableInfo, database: string, bound: BoundSelect): MergedView {
   const { from } = bound;
   // A check sees the row that is being written, whose virtual columns are those of this session.
-  const storedUidOf = (uid: number): number =>
-    from.scope.columns.find((column) => column.uid === uid)?.storedUid ?? uid;
+  const storedUidOf = (uid: number): number => from.scope.withUid(uid)?.storedUid ?? uid;
   const conditions = bound.conditions.map((condition) => renumberColumns(condition, storedUidOf));
   const { relations } = from.scope;
   const below = relations.flatMap((relation) => context.mergedViews?.get(relation) ?? []);

@@ -117,7 +117,7 @@ function findOrAddWindow(
   const frame = specification.frame === undefined ? undefined : bindFrame(binder, name, specification.frame, orderBy);
   const window: PendingWindow = { name, partitionBy, orderBy, frame, calls: [] };
   const known = windows.windows.find((other) => sameWindow(other, window));
-  if (known === undefined) windows.windows.push(window);
+  if (known === undefined) checkWindowCount(windows.windows.push(window));
   return known ?? window;
 }
 
@@ -209,4 +209,12 @@ function rangeFrameSortKey(name: string, orderBy: readonly SortItem[], unit: str
   if (isTemporal(type.class) && unit === undefined) throw sqlErrors.windowRangeFrameTemporalType(name);
   if (isNumeric(type.class) && unit !== undefined) throw sqlErrors.windowRangeFrameNumericType(name);
   return key;
+}
+
+/** The maximum number of different windows in one query block. MySQL allows 127. */
+const MAX_WINDOWS = 1024;
+
+/** Throws 4086. */
+export function checkWindowCount(count: number): void {
+  if (count > MAX_WINDOWS) throw sqlErrors.tooManyWindows(count, MAX_WINDOWS);
 }

@@ -4,7 +4,9 @@
  * they are read.
  */
 
-import { flatMap, type Steps } from '../../../base/index.ts';
+import { positionsOf } from '../plan/column-positions.ts';
+import { isLiteral } from '../../../parser/index.ts';
+import { flatMap, mapSteps, type Steps } from '../../../base/index.ts';
 import { type Expression, isNumeric, sqlErrors, type TableInfo } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
 import { rejectArchiveTable } from '../../schema/catalog/archive-tables.ts';
@@ -108,11 +110,11 @@ function* bindSource(environment: PlanEnvironment, node: WriteNode): Steps<Write
   context.write = node;
   yield* bindLiteralLists(node, context);
   const outer = newBlock(undefined, undefined);
-  const ctes = node.with === undefined ? undefined : bindWith(context, node.with, outer);
+  const ctes = node.with === undefined ? undefined : yield* bindWith(context, node.with, outer);
   const block = newBlock(undefined, ctes);
   const views = new Map<Relation, MergedView>();
   context.mergedViews = views;
-  const bound = bindFrom(context, block, tables);
+  const bound = yield* bindFrom(context, block, tables);
   // A write always reads the row store.
   const hints = node.hints.filter(({ name }) => name !== 'READ_FROM_STORAGE');
   const from = { ...bound, plan: applyHints(bound.plan, { hints }, context) };
@@ -124,6 +126,7 @@ function* bindSource(environment: PlanEnvironment, node: WriteNode): Steps<Write
   const binder = new ExpressionBinder({ context, block, clause: 'where clause', applies });
   let { plan } = from;
   if (node.where !== undefined) {
+    yield* binder.bindAhead(node.where);
     const conditions = whereConditions(binder.bind(node.where), block);
     plan = applyWhereConditions(applyPending(plan, applies), conditions, [...written.values()]);
   }
@@ -200,7 +203,8 @@ function* finishWritePlan(
 }
 
 function targetOf(target: DataSource, columns: readonly PlanColumn[]): BoundTarget {
-  const at = (uid: number | undefined): number => columns.findIndex((column) => column.uid === uid);
+  const positions = positionsOf(columns);
+  const at = (uid = -1): number => positions.get(uid) ?? -1;
   const uidOf = new Map(target.offsets.map((offset, i) => [offset, target.columns[i]?.uid]));
   return {
     database: target.database,
@@ -225,7 +229,7 @@ export function* bindUpdate(node: ast.Update, environment: PlanEnvironment): Ste
   const assigned = new Set<number>();
   const reads: number[] = [];
   const subqueries: PendingApply[] = [];
-  const assignments = node.assignments.map((assignment) => {
+  const assignments = yield* mapSteps(node.assignments, function* (assignment) {
     const column = source.block.scope.find(assignment.column, 'field list');
     if (column === undefined) throw sqlErrors.badField(displayName(assignment.column), 'field list');
     source.context.requireColumnAccess(column, 'UPDATE');
@@ -244,6 +248,8 @@ export function* bindUpdate(node: ast.Update, environment: PlanEnvironment): Ste
       special: defaultAndValuesResolver(source.context, target),
       applies,
     });
+    // DEFAULT, literals and placeholders have a meaning of their own here.
+    if (!isLiteral(assignment.value) && !['default', 'parameter'].includes(assignment.value.kind)) yield* binder.bindAhead(assignment.value);
     const given = isDefault
       ? undefined
       : inferTypeFromColumn(source.context, info?.type, binder.bindValue(assignment.value));
@@ -253,6 +259,7 @@ export function* bindUpdate(node: ast.Update, environment: PlanEnvironment): Ste
     subqueries.push(...(bound?.applies ?? []));
     reads.push(...(bound?.reads ?? []));
     if (isSingle) assigned.add(column.uid);
+    yield;
     return { target, offset, value: bound?.value };
   });
   checkSelfJoinKeyUpdate(targets, assignments);

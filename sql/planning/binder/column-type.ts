@@ -23,6 +23,7 @@ type ProblemHandler = (error: SqlError) => void;
 
 const MAX_CHAR_LENGTH = 255;
 const MAX_LENGTH = 2 ** 32 - 1;
+const MAX_ENUM_MEMBERS = 65_535;
 const MAX_SET_MEMBERS = 64;
 /** The maximum number of characters in an ENUM or SET member. */
 const MAX_ENUM_MEMBER_LENGTH = 255;
@@ -182,6 +183,7 @@ function textType(column: string, type: DataType, collation: Collation, tolerate
 }
 
 function enumOrSetType(column: string, type: DataType, collation: Collation, tolerate?: ProblemHandler): FieldType {
+  if (type.elements.length > MAX_ENUM_MEMBERS) throw (type.name === 'enum' ? sqlErrors.tooBigEnum : sqlErrors.tooBigSet)(column);
   const elements = type.elements.map(trimEndSpaces);
   if (
     elements.some((element) => element.length > MAX_ENUM_MEMBER_LENGTH && [...element].length > MAX_ENUM_MEMBER_LENGTH)
@@ -189,8 +191,9 @@ function enumOrSetType(column: string, type: DataType, collation: Collation, tol
     throw sqlErrors.tooLongFieldValue(column);
   }
   let twins = 0;
+  const keys = new Set<string>();
   elements.forEach((element, i) => {
-    if (!elements.slice(0, i).some((other) => collation.compare(other, element) === 0)) return;
+    if (keys.add(collation.groupKey(element)).size > i - twins) return;
     const error = sqlErrors.duplicatedValueInType(column, element, type.name.toUpperCase());
     if (tolerate === undefined) throw error;
     tolerate(error);

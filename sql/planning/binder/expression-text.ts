@@ -20,6 +20,7 @@ import {
   type Window,
   type WindowSpecification,
 } from '../../../parser/index.ts';
+import { findNamed } from '../../schema/find-named.ts';
 import { COMPARISON_OPERATORS, NEGATED_OPERATORS } from '../plan/expressions.ts';
 import { isStoredCall } from './stored-calls.ts';
 
@@ -36,7 +37,7 @@ export interface ExpressionContext {
 export function expressionText(expression: Expression, columns: readonly { readonly name: string }[] = []): string {
   const context: ExpressionContext = {
     column: ({ name: { name } }) => {
-      const column = columns.find((candidate) => candidate.name.toLowerCase() === name.toLowerCase());
+      const column = findNamed(columns, name);
       return quoteIdentifier(column?.name ?? name);
     },
     query: printQuery,

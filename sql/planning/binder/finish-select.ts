@@ -12,6 +12,7 @@ import {
   sqlErrors,
 } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
+import { ExpressionIndex } from '../plan/expression-index.ts';
 import {
   columnOf,
   columnUids,
@@ -33,6 +34,7 @@ import {
   columnsOfApply,
   type PlanWithPendingApplies,
   partitionApplies,
+  type SelectItem,
   splitApplies,
 } from './block-expressions.ts';
 import { orderSensitiveApplies } from './evaluation-order.ts';
@@ -128,7 +130,8 @@ function projectAfterSortAndLimit(
   // Subqueries without effects run before the sort, where they may become joins, unless LIMIT leaves only a few rows.
   const isFew = (pending: PendingApply): boolean => end.limit !== undefined && pending.mode.kind !== 'quantified';
   const [early, late] = partitionApplies(others, (pending) => placed.has(pending) || isFew(pending));
-  const beforeSort = rows.applies.filter((pending) => forKeys.includes(pending) || early.includes(pending));
+  const isEarly = new Set([...forKeys, ...early]);
+  const beforeSort = rows.applies.filter((pending) => isEarly.has(pending));
   const sorted = sort(applyPending(rows.plan, beforeSort), order);
   return project(applyPending(applyLimit(end, sorted), late), visible, selectListExpressions(end));
 }
@@ -156,7 +159,8 @@ function projectBeforeSortAndLimit(end: SelectTail, child: LogicalPlan, visible:
  * of the duplicate rows.
  */
 function distinctRows(end: SelectTail, child: LogicalPlan, visible: readonly PlanColumn[]): LogicalPlan {
-  const selected = end.stage.items.map((item) => item.expression);
+  let selected: ExpressionIndex<number> | undefined;
+  const expressionAt = (at: number): Expression => (end.stage.items[at] as SelectItem).expression;
   const own = uidsOf(child.columns);
   const known = uidsOf(visible);
   const others = new Map<number, PlanColumn>();
@@ -164,8 +168,9 @@ function distinctRows(end: SelectTail, child: LogicalPlan, visible: readonly Pla
     const found = position === undefined ? undefined : visible[position];
     if (found !== undefined) return { expression: columnOf(found), descending: item.descending };
     const expression = rewrite(item.expression, (node) => {
-      const at = selected.findIndex((candidate) => isSelected(end, candidate, node));
-      if (at >= 0) return columnOf(visible[at] as PlanColumn);
+      selected ??= ExpressionIndex.of(end.stage.items.keys(), expressionAt);
+      const at = selected.find([node], (candidate) => isSelected(end, expressionAt(candidate), node));
+      if (at !== undefined) return columnOf(visible[at] as PlanColumn);
       if (node.kind === 'column' && known.has(node.index)) checkDistinctOrderBy(end, known, node.index, i + 1);
       return undefined;
     });

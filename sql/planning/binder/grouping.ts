@@ -257,7 +257,7 @@ function rewriteOutsideAnyValue(expression: Expression, rewriteOver: ExpressionM
 }
 
 export function qualifiedName(scope: FromScope, uid: number): string {
-  const column = scope.columns.find((candidate) => candidate.uid === uid);
+  const column = scope.withUid(uid);
   if (column === undefined) return '';
   const parts = [column.relation.database, column.relation.alias, column.name];
   return parts.filter((part) => part !== '').join('.');

@@ -1,5 +1,6 @@
 /** Resolves the target table of INSERT, REPLACE and LOAD DATA, which may be named directly or through a view. */
 
+import { runToCompletion } from '../../../base/index.ts';
 import { type Expression, sqlErrors, type TableInfo } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
 import { rejectMergeTable } from '../../schema/catalog/merged-tables.ts';
@@ -96,7 +97,7 @@ function viewTarget(
   // The view's own plan is not run.
   const context = newBindContext(environment);
   context.mergedViews = new Map();
-  const bound = context.bindMergedView(view, relation);
+  const bound = runToCompletion(context.bindMergedView(view, relation));
   const merged = context.mergedViews.get(relation);
   const notInsertable = (): Error => sqlErrors.nonInsertableTable(view.name, 'INSERT');
   if (bound === undefined || merged === undefined) throw notInsertable();

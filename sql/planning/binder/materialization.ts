@@ -4,6 +4,7 @@
  * part of the outer plan.
  */
 
+import type { Steps } from '../../../base/index.ts';
 import { type Expression, hasComputedScale, isOrderedIndex, roundedToDeclaredScale } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
 import { columnOrigins } from '../plan/column-origins.ts';
@@ -14,7 +15,7 @@ import { hasSideEffects } from '../plan/plan-walk.ts';
 import { COLLECTING_AGGREGATES } from '../plan/speculation.ts';
 import { containsNode } from './ast-walk.ts';
 import type { BindContext } from './bind-context.ts';
-import type { BoundQuery } from './block.ts';
+import type { BoundQuery, QueryBlock } from './block.ts';
 import { callsFunctionWithEffects } from './subquery-effects.ts';
 
 export function isMaterializedQuery(query: ast.QueryExpression, bound: BoundQuery): boolean {
@@ -36,7 +37,7 @@ function isMergeable({ body, limit }: ast.QueryExpression): boolean {
 // rounds wherever MySQL would use such a table, even if its own plan has none.
 
 /** Rounds the columns of a derived table, view or common table expression that MySQL cannot merge into the outer query. */
-export function roundMaterialized(context: BindContext, query: ast.QueryExpression, bound: BoundQuery): BoundQuery {
+function roundMaterialized(context: BindContext, query: ast.QueryExpression, bound: BoundQuery): BoundQuery {
   if (!bound.output.some(({ column }) => hasComputedScale(column)) || isMergeable(query)) return bound;
   const values = bound.output.map(({ column }) => roundedToDeclaredScale(columnOf(column)));
   const output = bound.output.map((item, i) => ({
@@ -78,4 +79,13 @@ function isIndexPrefix(child: LogicalPlan, groupBy: readonly Expression[]): bool
     const coversGroups = leading.length === offsets.size || index.primary;
     return coversGroups && leading.every(({ columnOffset }) => offsets.has(columnOffset));
   });
+}
+
+/** Binds the query of a view, a derived table or a common table expression. */
+export function* bindStoredQuery(
+  context: BindContext,
+  query: ast.QueryExpression,
+  block: QueryBlock,
+): Steps<BoundQuery> {
+  return roundMaterialized(context, query, yield* context.bindQuery(query, block));
 }

@@ -2,6 +2,7 @@
  * An updatable view in a DML statement. Its base tables appear in the plan as if the statement had named them directly.
  */
 
+import { positionOf } from '../plan/column-positions.ts';
 import { type Expression, sqlErrors, type TableInfo } from '../../../engine/index.ts';
 import type { ViewCondition } from '../../schema/table/view-check.ts';
 import type { PrivilegeRequirement } from '../../statement/required-privileges.ts';
@@ -51,7 +52,7 @@ export function tablesOf(plan: LogicalPlan, scope: FromScope): Map<Relation, Dat
 
 export function findBaseColumn(tables: readonly DataSource[], uid: number): WrittenColumn | undefined {
   for (const target of tables) {
-    const at = target.columns.findIndex((column) => column.uid === uid);
+    const at = positionOf(target.columns, uid);
     if (at >= 0) return { target, offset: target.offsets[at] ?? -1 };
   }
   return undefined;

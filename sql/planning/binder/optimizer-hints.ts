@@ -97,7 +97,7 @@ function withIndexHint(
   };
   const usable = names.filter(isUsable);
   if (usable.length === 0 && names.length > 0) return undefined;
-  return { ...source, indexHints: { ...indexHints, [action]: [...(indexHints[action] ?? []), ...usable] } };
+  return { ...source, indexHints: { ...indexHints, [action]: [...new Set([...(indexHints[action] ?? []), ...usable])] } };
 }
 
 function withFixedJoinOrder(plan: LogicalPlan): LogicalPlan {

@@ -3,9 +3,11 @@
  * `sql/execution/executor` runs the plan.
  */
 
-import { runToCompletion, type Steps } from '../../../base/index.ts';
-import type { QueryBody, QueryExpression, Select } from '../../../parser/index.ts';
+import type { Steps } from '../../../base/index.ts';
+import type { Hint, QueryBody, QueryExpression, Select } from '../../../parser/index.ts';
+import { estimateAhead } from '../optimizer/cost.ts';
 import { buildPhysical } from '../optimizer/physical-builder.ts';
+import type { BuildContext } from '../optimizer/physical-inner.ts';
 import { pushDown } from '../optimizer/push-down.ts';
 import { hasSubqueries, optimize, rewriteSubqueries } from '../optimizer/rules/optimize.ts';
 import { checkedNodeKinds } from '../plan/expansion-limit.ts';
@@ -13,7 +15,7 @@ import type { CteDefinition, FoundRowsMode, LogicalPlan } from '../plan/logical-
 import type { PhysicalPlan } from '../plan/physical-plan.ts';
 import { firstRow } from '../plan/plan-builders.ts';
 import { mapChildren } from '../plan/plan-walk.ts';
-import { clearPlanningCaches } from '../plan/planning-cache.ts';
+import { withPlanningCaches } from '../plan/planning-cache.ts';
 import { BindContext, type BinderCallbacks, type InitialSubquery, type PlanEnvironment } from './bind-context.ts';
 import { bindLiteralLists } from './bind-literal-lists.ts';
 import { bindQuery } from './bind-query.ts';
@@ -51,16 +53,12 @@ export function newBindContext(environment: PlanEnvironment): BindContext {
   return new BindContext(environment, binderCallbacks);
 }
 
-export function prepareQuery(query: QueryExpression, environment: PlanEnvironment): PreparedQuery {
-  return runToCompletion(prepareQueryYielding(query, environment));
-}
-
-export function* prepareQueryYielding(query: QueryExpression, environment: PlanEnvironment): Steps<PreparedQuery> {
+export function* prepareQuery(query: QueryExpression, environment: PlanEnvironment): Steps<PreparedQuery> {
   const context = newBindContext(environment);
   context.leadingSelect = leadingSelect(query);
   context.statement = query;
   yield* bindLiteralLists(query, context);
-  const bound: BoundQuery = context.bindQuery(query, newBlock(undefined, undefined));
+  const bound: BoundQuery = yield* context.bindQuery(query, newBlock(undefined, undefined));
   const found = context.leadingSelect?.calcFoundRows === true ? 'all' : 'limit';
   const plan = hasLimit(query) ? withFoundRows(bound.plan, found) : bound.plan;
   const maxExecutionTimeMs = timeLimit(context);
@@ -75,9 +73,13 @@ export function leadingSelect(body: QueryBody): Select | undefined {
   return body.kind === 'select' ? body : undefined;
 }
 
+export function timeLimitHint(select: Select | undefined): Hint | undefined {
+  return select?.hints.find(({ name, argument }) => name === 'MAX_EXECUTION_TIME' && /^\d{1,10}$/.test(argument));
+}
+
 /** Returns the MAX_EXECUTION_TIME hint, or undefined if it is absent or 0. */
 function timeLimit({ leadingSelect: select, environment }: BindContext): number | undefined {
-  const hint = select?.hints.find(({ name, argument }) => name === 'MAX_EXECUTION_TIME' && /^\d{1,10}$/.test(argument));
+  const hint = timeLimitHint(select);
   if (hint !== undefined) environment.obeyedHints?.add(hint);
   return Number(hint?.argument ?? 0) || undefined;
 }
@@ -104,34 +106,41 @@ export function* planLogical(logical: LogicalPlan, context: BindContext): Steps<
   const stores = environment.pushDown;
   const pushes = stores !== undefined && environment.variable('session', 'lc_time_names').value === 'en_US';
   const place = pushes ? pushDown(context, stores) : identityRewrite;
-  const choose = (optimized: LogicalPlan): PhysicalPlan => place(buildPhysical(optimized, build));
+  const choose = (optimized: LogicalPlan): Steps<PhysicalPlan> => choosePlan(optimized, build, place);
   const initial: PhysicalInitialSubquery[] = [];
   for (const { plan, ...subquery } of [...context.initialSubqueries]) {
     const needed = subquery.mode === 'exists' ? firstRow(plan) : plan;
-    initial.push({ ...subquery, plan: yield* optimizeToPhysicalPlan(needed, context, choose) });
+    initial.push({ ...subquery, plan: yield* withPlanningCaches(optimizeToPhysicalPlan(needed, context, choose)) });
   }
-  return { plan: yield* optimizeToPhysicalPlan(logical, context, choose), initial, slotCount: context.slotCount };
+  return {
+    plan: yield* withPlanningCaches(optimizeToPhysicalPlan(logical, context, choose)),
+    initial,
+    slotCount: context.slotCount,
+  };
 }
 
 function* optimizeToPhysicalPlan(
   bound: LogicalPlan,
   context: BindContext,
-  choose: (optimized: LogicalPlan) => PhysicalPlan,
+  choose: (optimized: LogicalPlan) => Steps<PhysicalPlan>,
 ): Steps<PhysicalPlan> {
   const trace = context.environment.trace?.bind(context.environment);
   const kinds = checkedNodeKinds(bound);
   yield;
   trace?.('bound', bound);
-  try {
-    const delayed = context.hasStoredCalls ? delayViewCalls(bound, context) : bound;
-    const ordered = hasSubqueries(kinds) ? fixEvaluationOrder(delayed, context) : delayed;
-    const options = { trace, kinds };
-    const optimized = optimize(rewriteSubqueries(ordered, context, options), context, options);
-    yield;
-    const chosen = choose(optimized);
-    yield;
-    return chosen;
-  } finally {
-    clearPlanningCaches();
-  }
+  const delayed = context.hasStoredCalls ? delayViewCalls(bound, context) : bound;
+  const ordered = hasSubqueries(kinds) ? fixEvaluationOrder(delayed, context) : delayed;
+  const options = { trace, kinds };
+  const rewritten = hasSubqueries(kinds) ? yield* rewriteSubqueries(ordered, context, options) : ordered;
+  const optimized = yield* optimize(rewritten, context, options);
+  if (kinds.has('join') || kinds.has('set-operation') || hasSubqueries(kinds)) yield* estimateAhead(optimized);
+  return yield* choose(optimized);
+}
+
+function* choosePlan(optimized: LogicalPlan, build: BuildContext, place: typeof identityRewrite): Steps<PhysicalPlan> {
+  const built = buildPhysical(optimized, build);
+  yield;
+  const placed = place(built);
+  yield;
+  return placed;
 }

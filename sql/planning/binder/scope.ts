@@ -3,6 +3,7 @@
  * case-insensitive. Table aliases and database names are case-sensitive, except for information_schema.
  */
 
+import { groupBy } from '../../../base/index.ts';
 import { type Coercibility, sqlErrors } from '../../../engine/index.ts';
 import type { ColumnReference } from '../../../parser/index.ts';
 import type { PrivilegeTargetTable } from '../../statement/required-privileges.ts';
@@ -77,6 +78,13 @@ export interface IndexedExpression {
 
 const NO_EXPRESSIONS: readonly IndexedExpression[] = [];
 
+/** Most scopes are asked for a few columns, which a linear search finds faster than a hash table is built. */
+const MAX_LINEAR_LOOKUPS = 32;
+
+function lowerCaseName({ name }: ScopeColumn): string {
+  return name.toLowerCase();
+}
+
 /** The columns of a FROM clause (or of one side of a join). */
 export class FromScope {
   readonly columns: readonly ScopeColumn[];
@@ -88,6 +96,10 @@ export class FromScope {
   readonly relations: readonly Relation[];
   /** Excludes the NULL-extended side of an outer join, where the expression may differ from the indexed column. */
   readonly indexed: readonly IndexedExpression[];
+  #lookupCount = 0;
+  #columnsByName: ReadonlyMap<string, readonly ScopeColumn[]> | undefined;
+  #visibleByName: ReadonlyMap<string, readonly ScopeColumn[]> | undefined;
+  #columnsByUid: ReadonlyMap<number, ScopeColumn> | undefined;
 
   constructor(
     columns: readonly ScopeColumn[],
@@ -116,8 +128,8 @@ export class FromScope {
 
   join(other: FromScope): FromScope {
     return new FromScope(
-      [...this.columns, ...other.columns],
-      [...this.visible, ...other.visible],
+      this.columns.concat(other.columns),
+      this.visible.concat(other.visible),
       [...this.relations, ...other.relations],
       this.indexed.length + other.indexed.length === 0 ? NO_EXPRESSIONS : [...this.indexed, ...other.indexed],
     );
@@ -128,7 +140,7 @@ export class FromScope {
     const name = reference.name.name.toLowerCase();
     const table = reference.table?.name;
     const schema = reference.schema?.name;
-    const candidates = table === undefined ? this.visible : this.columns;
+    const candidates = this.#candidates(name, table !== undefined);
     let found: ScopeColumn | undefined;
     for (const column of candidates) {
       if (table !== undefined && !matchesTable(column.relation, schema, table)) continue;
@@ -139,9 +151,23 @@ export class FromScope {
     return found;
   }
 
+  /** Returns a list that has all columns with the lower-case name. */
+  #candidates(name: string, isQualified: boolean): readonly ScopeColumn[] {
+    if (++this.#lookupCount <= MAX_LINEAR_LOOKUPS) return isQualified ? this.columns : this.visible;
+    if (isQualified) return (this.#columnsByName ??= groupBy(this.columns, lowerCaseName)).get(name) ?? [];
+    return (this.#visibleByName ??= groupBy(this.visible, lowerCaseName)).get(name) ?? [];
+  }
+
+  /** Returns the first column with the uid. */
+  withUid(uid: number): ScopeColumn | undefined {
+    if (++this.#lookupCount <= MAX_LINEAR_LOOKUPS) return this.columns.find((column) => column.uid === uid);
+    return (this.#columnsByUid ??= new Map(this.columns.toReversed().map((column) => [column.uid, column]))).get(uid);
+  }
+
   /** Whether several columns have the name. */
   isAmbiguous(name: string): boolean {
-    const twins = this.visible.filter((column) => column.name.toLowerCase() === name.toLowerCase());
+    const wanted = name.toLowerCase();
+    const twins = this.#candidates(wanted, false).filter((column) => lowerCaseName(column) === wanted);
     return twins.some(({ uid }) => uid !== twins[0]?.uid);
   }
 

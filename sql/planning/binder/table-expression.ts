@@ -11,6 +11,21 @@ import { newBlock } from './block.ts';
 import { newBindContext } from './prepare-query.ts';
 import { type ClauseName, FromScope } from './scope.ts';
 
+const MIN_COLUMNS_TO_SHARE = 128;
+/** A wide table's expressions are bound one after another, and share a scope. */
+const rowScopes = new WeakMap<readonly ColumnInfo[], FromScope>();
+
+function rowScope(tableName: string, columns: readonly ColumnInfo[]): FromScope {
+  const known = rowScopes.get(columns);
+  if (known?.columns.length === columns.length && known.relations[0]?.alias === tableName) return known;
+  const scope = FromScope.ofComputed(
+    columns.map(({ offset, type, name }) => ({ uid: offset, type, name })),
+    tableName,
+  );
+  if (columns.length >= MIN_COLUMNS_TO_SHARE) rowScopes.set(columns, scope);
+  return scope;
+}
+
 /** Throws 1054 for an unknown column. */
 export function bindRowExpression(
   node: ast.Expression,
@@ -19,8 +34,7 @@ export function bindRowExpression(
   environment: PlanEnvironment,
   clause: ClauseName = 'field list',
 ): Expression {
-  const byOffset = columns.map(({ offset, type, name }) => ({ uid: offset, type, name }));
-  const block = newBlock(undefined, undefined, FromScope.ofComputed(byOffset, tableName));
+  const block = newBlock(undefined, undefined, rowScope(tableName, columns));
   const context = newBindContext({ ...environment, parameterTypes: [], isForAllSessions: true });
   context.isOfTable = true;
   return new ExpressionBinder({ context, block, clause, applies: [], literals: 'constant' }).bind(node);

@@ -29,7 +29,7 @@ export function withNumericJoinKey(condition: Expression, scope: FromScope, join
   if (condition.kind !== 'call' || condition.name !== '=' || !condition.args.some(isNumberAsJson)) return condition;
   const tablesOf = (side: Expression): (Relation | undefined)[] =>
     [...columnUids(side)]
-      .map((uid) => scope.columns.find((column) => column.uid === uid)?.relation)
+      .map((uid) => scope.withUid(uid)?.relation)
       .filter((table) => joinsOutside || table !== undefined);
   const [left = [], right = []] = condition.args.map(tablesOf);
   if (left.length === 0 || right.length === 0 || left.some((table) => right.includes(table))) return condition;
@@ -55,7 +55,7 @@ function zeroDateIsNull(condition: Expression, scope: FromScope): Expression {
   const type = { ...condition.type, nullable: column.type.nullable };
   const isZero: Expression = { kind: 'call', name: '=', args: [column, zero], type };
   if (!column.type.nullable) return isZero;
-  const found = scope.columns.find(({ uid }) => uid === column.index);
+  const found = scope.withUid(column.index);
   const isNotNull = found?.isNullOnlyByJoin === true && found.relation.database !== '';
   return isNotNull ? { kind: 'call', name: 'or', args: [condition, isZero], type } : condition;
 }

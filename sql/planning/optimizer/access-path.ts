@@ -21,6 +21,7 @@ import {
   type TableInfo,
 } from '../../../engine/index.ts';
 import { partitionFunction } from '../../schema/partition/partition-function.ts';
+import { positionOf } from '../plan/column-positions.ts';
 import { MAX_RANGES, pointKeyPartMask } from '../plan/key-ranges.ts';
 import { childrenOf, type DataSource, type LogicalPlan, type SortItem } from '../plan/logical-plan.ts';
 import {
@@ -256,7 +257,7 @@ function hasClusteredPrimaryKey(table: TableInfo): boolean {
 }
 
 export function offsetOf(source: DataSource, uid: number): number | undefined {
-  const at = source.columns.findIndex((column) => column.uid === uid);
+  const at = positionOf(source.columns, uid);
   return at < 0 ? undefined : source.offsets[at];
 }
 
@@ -358,7 +359,8 @@ export function rangeAccessPath(
   conjuncts: readonly Conjunct[],
 ): AccessPath {
   const parts = rangeKeyParts(source.table, index);
-  const { ranges, answered, seeks } = matchKeyRanges(parts, conjuncts);
+  const matched = matchKeyRanges(parts, conjuncts);
+  const { ranges, answered, seeks } = hasTooManySeeks(source, index, conjuncts, matched.seeks) ? WHOLE_KEY : matched;
   const { points } = ranges;
   const isUnique = index === undefined ? hasClusteredPrimaryKey(source.table) : hasOneRowPerValue(index);
   const full = isUnique && parts.length > 0 && points.length === parts.length;
@@ -378,6 +380,27 @@ export function rangeAccessPath(
   return { index, ranges, isPoint, listedKeys, covering, residual, estimatedRows: rows, cost };
 }
 
+const MAX_PARTITION_SEEKS = 250_000;
+const SCANNED_ROWS_PER_SEEK = 10;
+
+/** Each range is sought in each partition, which for long lists costs more than reading all rows. */
+function hasTooManySeeks(
+  { table, partitions, figures }: DataSource,
+  index: IndexInfo | undefined,
+  conjuncts: readonly Conjunct[],
+  seeks: number,
+): boolean {
+  if (table.partitioning === undefined || seeks === 1 || isGlobalIndex(index) || isPruned(table, conjuncts))
+    return false;
+  const total = seeks * (partitions ?? partitionLeaves(table.partitioning)).length;
+  return total > MAX_PARTITION_SEEKS && figures.rows < total * SCANNED_ROWS_PER_SEEK;
+}
+
+function isPruned(table: TableInfo, conjuncts: readonly Conjunct[]): boolean {
+  const { offsets } = partitionFunction(table);
+  return conjuncts.some(({ condition }) => 'part' in condition && offsets.includes(condition.part));
+}
+
 /** Estimates in how many partitions each range is sought. That only matters where a global index competes. */
 function estimatePartitionSeeks(
   table: TableInfo,
@@ -385,9 +408,7 @@ function estimatePartitionSeeks(
   conjuncts: readonly Conjunct[],
 ): number {
   if (isGlobalIndex(index) || !table.indexes.some(isGlobalIndex)) return 1;
-  const { offsets, partitioning } = partitionFunction(table);
-  const isPruned = conjuncts.some(({ condition }) => 'part' in condition && offsets.includes(condition.part));
-  return isPruned ? 1 : partitionLeaves(partitioning).length;
+  return isPruned(table, conjuncts) ? 1 : partitionLeaves(partitionFunction(table).partitioning).length;
 }
 
 /** Returns the conditions that must still be evaluated on the rows of the ranges. */

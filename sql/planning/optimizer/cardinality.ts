@@ -2,6 +2,7 @@
  * Cardinality estimation: derives the row count of a plan from table statistics, through filters, joins and grouping.
  */
 
+import { positionOf } from '../plan/column-positions.ts';
 import { flatMap, groupBy } from '../../../base/index.ts';
 import type { Expression } from '../../../engine/index.ts';
 import { type ColumnOrigin, type ColumnOrigins, columnOrigins } from '../plan/column-origins.ts';
@@ -133,9 +134,9 @@ function rowNumberSelectivity({ child, partitionBy, calls }: WindowPlan, conditi
 
 /** Returns the fraction of rows in which an outer join has filled the column with NULL, or undefined without one. */
 function unmatchedRowFraction(plan: LogicalPlan, uid: number): number | undefined {
-  const hasColumn = ({ columns }: LogicalPlan): boolean => columns.some((column) => column.uid === uid);
+  const hasColumn = ({ columns }: LogicalPlan): boolean => positionOf(columns, uid) >= 0;
   if (plan.kind === 'projection') {
-    const expression = plan.expressions[plan.columns.findIndex((column) => column.uid === uid)];
+    const expression = plan.expressions[positionOf(plan.columns, uid)];
     return expression?.kind === 'column' ? unmatchedRowFraction(plan.child, expression.index) : undefined;
   }
   if (plan.kind === 'join' && plan.type === 'left' && hasColumn(plan.right)) {
@@ -213,7 +214,11 @@ function estimateMatchingRowPairs(left: JoinSide, right: JoinSide, conditions: r
     }
   }
   if (others.length === 0) return rows;
-  const origins = new Map([...columnOrigins(left.plan), ...columnOrigins(right.plan)]);
+  const origins = new Map<number, ColumnOrigin>();
+  for (const uid of columnUidsOfAll(others)) {
+    const origin = columnOrigins(right.plan).get(uid) ?? columnOrigins(left.plan).get(uid);
+    if (origin !== undefined) origins.set(uid, origin);
+  }
   for (const condition of others) rows *= nonEquiSelectivity(condition, origins, left, right);
   return rows;
 }
@@ -374,7 +379,7 @@ function maxDistinctValues(expression: Expression): number | undefined {
 /** Returns the expression by which a projection in `plan` computes a column, or else the expression itself. */
 function projectedExpressionOf(expression: Expression, plan: LogicalPlan): Expression {
   if (expression.kind !== 'column' || columnOrigins(plan).has(expression.index)) return expression;
-  const positionIn = ({ columns }: LogicalPlan): number => columns.findIndex(({ uid }) => uid === expression.index);
+  const positionIn = ({ columns }: LogicalPlan): number => positionOf(columns, expression.index);
   if (plan.kind === 'projection')
     return projectedExpressionOf(plan.expressions[positionIn(plan)] ?? expression, plan.child);
   const input = childrenOf(plan).find((child) => positionIn(child) >= 0);

@@ -1,9 +1,9 @@
 /** Estimates the cost of reading all rows of a logical plan, in the units of `cost-units.ts`. */
 
-import { memoized } from '../../../base/index.ts';
+import { memoized, type Steps } from '../../../base/index.ts';
 import { childrenOf, type Join, type LogicalPlan } from '../plan/logical-plan.ts';
 import { bothJoinOrders, select } from '../plan/plan-builders.ts';
-import { hasSideEffects, sourcesOf } from '../plan/plan-walk.ts';
+import { ctesOf, hasSideEffects, nodesOf, sourcesOf } from '../plan/plan-walk.ts';
 import { PlanningCache } from '../plan/planning-cache.ts';
 import { usesAnyColumnar } from './access-path.ts';
 import { estimateRows } from './cardinality.ts';
@@ -17,6 +17,20 @@ const costCache = new PlanningCache<LogicalPlan, number>();
 /** Returns the cost of reading all rows of a plan with the cheapest access paths and join methods. */
 export function readCost(plan: LogicalPlan): number {
   return memoized(costCache, plan, costOf);
+}
+
+/** A smaller plan is built in one step. */
+const MIN_NODES_TO_ESTIMATE_AHEAD = 64;
+
+/** Building a plan is recursive and cannot yield, but most of its work is in estimates. This caches them, from the leaves up. */
+export function* estimateAhead(plan: LogicalPlan): Steps<void> {
+  // The plans of common table expressions are not optimized yet, so they count as visited.
+  const nodes = nodesOf(plan, new Set(ctesOf(plan)));
+  if (nodes.length < MIN_NODES_TO_ESTIMATE_AHEAD) return;
+  for (const node of nodes.toReversed()) {
+    readCost(node);
+    yield;
+  }
 }
 
 function costOf(plan: LogicalPlan): number {

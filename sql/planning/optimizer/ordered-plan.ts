@@ -5,6 +5,7 @@
  * key. The cost of such a plan is proportional to the share of its rows that is consumed.
  */
 
+import { positionOf } from '../plan/column-positions.ts';
 import type { Expression } from '../../../engine/index.ts';
 import { columnOf, isVolatile, readsAnyColumn, readsOnlyColumns, uidsOf } from '../plan/expressions.ts';
 import { dependentColumns, determinedKeys } from '../plan/functional-dependency.ts';
@@ -183,21 +184,26 @@ export function orderBelowProjection(
 ): SortItem[] | undefined {
   const items: SortItem[] = [];
   for (const { expression: key, descending } of order) {
-    const expression = expressions[columns.findIndex(({ uid }) => key.kind === 'column' && uid === key.index)];
+    const expression = key.kind === 'column' ? expressions[positionOf(columns, key.index)] : undefined;
     if (expression?.kind !== 'column') return undefined;
     items.push({ expression, descending });
   }
   return items;
 }
 
+/** No index provides a longer order. */
+const MAX_REDUCED_ORDER_ITEMS = 64;
+
 /** Removes the items that cannot affect the order, because the items before them determine their value. */
 function reducedOrder(plan: LogicalPlan, order: readonly SortItem[]): readonly SortItem[] {
   if (order.length < 2) return order;
   const determinedBy = dependentColumns(plan);
   const items: SortItem[] = [];
+  let known = determinedBy([]);
   for (const item of order) {
-    const known = determinedBy(items.map(({ expression }) => expression));
-    if (item.expression.kind !== 'column' || !known.has(item.expression.index)) items.push(item);
+    if (item.expression.kind === 'column' && known.has(item.expression.index)) continue;
+    if (items.push(item) > MAX_REDUCED_ORDER_ITEMS) return order;
+    known = determinedBy(items.map(({ expression }) => expression));
   }
   return items;
 }
@@ -292,7 +298,7 @@ function orderedAggregation(plan: Aggregation, request: OrderRequest): OrderedPl
 
 /** Returns the input expression behind an output column, if it has one value in each group. */
 function valueOfGroup({ child, columns, groupBy, aggregates }: Aggregation, uid: number): Expression | undefined {
-  const group = groupBy[columns.findIndex((column) => column.uid === uid)];
+  const group = groupBy[positionOf(columns, uid)];
   if (group !== undefined) return group;
   const call = aggregates.find((candidate) => candidate.uid === uid)?.descriptor;
   const [value] = call?.name === 'any_value' ? call.args : [];

@@ -35,7 +35,8 @@ export function namedPartitions(
   ]);
   const known = new Set(namesByLeaf.flat());
   for (const { name } of names) if (!known.has(name.toLowerCase())) throw sqlErrors.unknownPartition(name, table);
-  return namesByLeaf.flatMap((own, at) => (names.some(({ name }) => own.includes(name.toLowerCase())) ? [at] : []));
+  const wanted = new Set<string | undefined>(names.map(({ name }) => name.toLowerCase()));
+  return namesByLeaf.flatMap((own, at) => (own.some((name) => wanted.has(name)) ? [at] : []));
 }
 
 /** `map` converts the expressions in the conditions to those of the physical plan. */

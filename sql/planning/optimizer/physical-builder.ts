@@ -1,5 +1,6 @@
 /** Converts a logical plan to a physical plan, bottom-up. A Sort is eliminated if an index provides its order. */
 
+import { runToCompletion } from '../../../base/index.ts';
 import { jsonEqualityKey } from '../../../engine/index.ts';
 import type {
   CteDefinition,
@@ -119,7 +120,7 @@ function ctePlan(definition: CteDefinition, context: BuildContext): PhysicalPlan
   const known = context.ctes.get(definition);
   if (known !== undefined) return known;
   const needed = definition.neededRows === undefined ? [] : [definition.neededRows];
-  const built = buildPhysical(optimize(select(definition.plan, needed), context.optimizer), context);
+  const built = buildPhysical(runToCompletion(optimize(select(definition.plan, needed), context.optimizer)), context);
   context.ctes.set(definition, built);
   return built;
 }

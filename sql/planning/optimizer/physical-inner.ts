@@ -3,12 +3,13 @@
  * references become parameters.
  */
 
+import { positionsOf } from '../plan/column-positions.ts';
 import type { CteDefinition, DataSource, LogicalPlan } from '../plan/logical-plan.ts';
 import type { PhysicalApply, PhysicalPlan } from '../plan/physical-plan.ts';
 import { ctesOf, freeColumnUids, hasSideEffects, isDeterministicPlan, refersTo } from '../plan/plan-walk.ts';
 import type { AccessPath } from './access-path.ts';
 import type { OptimizerContext } from './optimizer-context.ts';
-import { type OuterColumnSlots, positionsOf } from './resolve.ts';
+import { type OuterColumnSlots } from './resolve.ts';
 
 /** State of building one statement's physical plan. */
 export interface BuildContext {

@@ -1,5 +1,6 @@
 /** Builds the operator that reads a table by a chosen access path. */
 
+import { positionOf } from '../plan/column-positions.ts';
 import type { Expression } from '../../../engine/index.ts';
 import { columnUidsOfAll } from '../plan/expressions.ts';
 import { mapRanges } from '../plan/key-ranges.ts';
@@ -97,7 +98,7 @@ function columnsToRead(plan: DataSource, path: AccessPath): Pick<DataSource, 'co
 /** Returns the leading items that are columns of the table. A path provides an order only if these make it total. */
 function leadingColumns(order: readonly SortItem[], columns: readonly PlanColumn[]): readonly SortItem[] {
   const end = order.findIndex(
-    ({ expression }) => expression.kind !== 'column' || !columns.some(({ uid }) => uid === expression.index),
+    ({ expression }) => expression.kind !== 'column' || positionOf(columns, expression.index) < 0,
   );
   return end < 0 ? order : order.slice(0, end);
 }

@@ -3,6 +3,7 @@
  * input. A column of an outer query becomes a parameter, which the enclosing Apply operator sets for each outer row.
  */
 
+import { positionsOf } from '../plan/column-positions.ts';
 import { assert } from '../../../base/index.ts';
 import type { Expression } from '../../../engine/index.ts';
 import { mapSortItems, outerParameter, rewrite } from '../plan/expressions.ts';
@@ -10,14 +11,6 @@ import type { PlanColumn, SortItem } from '../plan/logical-plan.ts';
 
 /** The parameter slots of the columns that enclosing Apply operators supply, by uid. */
 export type OuterColumnSlots = ReadonlyMap<number, number>;
-
-export function positionsOf(columns: readonly PlanColumn[]): Map<number, number> {
-  const positions = new Map<number, number>();
-  columns.forEach((column, i) => {
-    if (!positions.has(column.uid)) positions.set(column.uid, i);
-  });
-  return positions;
-}
 
 export class ColumnResolver {
   readonly #columns: readonly PlanColumn[];

@@ -5,7 +5,7 @@
  */
 
 import { flatMap } from '../../../base/index.ts';
-import type { Expression } from '../../../engine/index.ts';
+import { type Expression, sqlErrors } from '../../../engine/index.ts';
 import { nestingTooDeep } from '../../../parser/index.ts';
 import { childrenOf, type LogicalPlan } from './logical-plan.ts';
 
@@ -18,6 +18,12 @@ const MAX_QUERY_EXPANSIONS = 1 << 15;
 const VIEW_EXPANSION_WEIGHT = 8;
 /** Smaller expressions are cheaper to count again than to cache. */
 const MIN_NODES_TO_CACHE = 32;
+
+/**
+ * Each join lists the columns of all its tables, and this limits their sum in a statement (error 1116). It allows 61 tables of
+ * the most columns, or 512 tables of 64 columns.
+ */
+const MAX_JOINED_COLUMNS = 1 << 23;
 
 const nodeCountCache = new WeakMap<Expression, number>();
 
@@ -37,6 +43,7 @@ export class ExpansionBudget {
   #writtenNodeCount = 0;
   #namedQueryCount = 0;
   #repeatedQueryCount = 0;
+  #joinedColumnCount = 0;
 
   get namedQueryCount(): number {
     return this.#namedQueryCount;
@@ -56,6 +63,13 @@ export class ExpansionBudget {
     if (this.#repeatedQueryCount > MAX_QUERY_EXPANSIONS) throw nestingTooDeep();
   }
 
+  /** Accounts for a join, and returns it. Throws 1116. */
+  join<Bound extends { readonly plan: LogicalPlan }>(bound: Bound): Bound {
+    this.#joinedColumnCount += bound.plan.columns.length;
+    if (this.#joinedColumnCount > MAX_JOINED_COLUMNS) throw sqlErrors.tooManyJoinedColumns();
+    return bound;
+  }
+
   chargeView(): void {
     this.name(VIEW_EXPANSION_WEIGHT, { isRepeated: true });
   }
@@ -63,6 +77,11 @@ export class ExpansionBudget {
 
 /** Each correlated subquery of a block adds a level. The optimizer's rules recurse, and overflow the stack near 1,700. */
 const MAX_PLAN_HEIGHT = 1_536;
+
+/** Throws 1436 if so many subqueries of one block would make its plan too high. */
+export function checkSubqueryCount(count: number): void {
+  if (count > MAX_PLAN_HEIGHT) throw nestingTooDeep();
+}
 
 /** Returns the kinds of a plan's nodes. Throws 1436 if it is too high for recursive passes. This pass does not recurse. */
 export function checkedNodeKinds(plan: LogicalPlan): ReadonlySet<LogicalPlan['kind']> {

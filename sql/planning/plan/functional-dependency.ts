@@ -45,18 +45,22 @@ function equalToOuterValues(plan: LogicalPlan, outer: ReadonlySet<number>): read
   return equalities.flatMap((sides) => (sides.some(isFixed) ? [...bareColumnUids(sides)] : []));
 }
 
+/** Each key is compared with all others, so a longer list is kept as it is. */
+const MAX_COMPARED_KEYS = 512;
+
 /** Returns the positions of the group expressions that are functionally dependent on the others. */
 export function determinedKeys(plan: LogicalPlan, groupBy: readonly Expression[]): readonly number[] {
+  if (groupBy.length > MAX_COMPARED_KEYS) return [];
   const determinedBy = dependentColumns(plan);
-  const determined: number[] = [];
+  const determined = new Set<number>();
   // Strings cost more to compare than numbers, so they are eliminated first.
   const order = groupBy.map((_, i) => i).sort((a, b) => groupKeyWeight(groupBy[b]!) - groupKeyWeight(groupBy[a]!));
   for (const at of order) {
     const expression = groupBy[at]!;
-    const others = groupBy.filter((_, i) => i !== at && !determined.includes(i));
-    if (expression.kind === 'column' && determinedBy(others).has(expression.index)) determined.push(at);
+    const others = groupBy.filter((_, i) => i !== at && !determined.has(i));
+    if (expression.kind === 'column' && determinedBy(others).has(expression.index)) determined.add(at);
   }
-  return determined.sort((a, b) => a - b);
+  return [...determined].sort((a, b) => a - b);
 }
 
 /** Returns a function that finds the columns with one value among rows that agree on the given expressions. */

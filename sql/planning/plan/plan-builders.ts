@@ -1,5 +1,6 @@
 /** Constructors of logical plan nodes that compute `columns` consistently. */
 
+import { checkSubqueryCount } from './expansion-limit.ts';
 import { memoized } from '../../../base/index.ts';
 import { type Expression, roundedToDeclaredScale } from '../../../engine/index.ts';
 import { columnOf, integerConstant, mapSortItems, uidsOf } from './expressions.ts';
@@ -83,8 +84,8 @@ export function join(
 }
 
 export function joinColumns(type: JoinType, left: LogicalPlan, right: LogicalPlan): readonly PlanColumn[] {
-  if (type === 'inner') return [...left.columns, ...right.columns];
-  return type === 'left' ? [...left.columns, ...nullableColumns(right.columns)] : left.columns;
+  if (type === 'inner') return left.columns.concat(right.columns);
+  return type === 'left' ? left.columns.concat(nullableColumns(right.columns)) : left.columns;
 }
 
 export function apply(left: LogicalPlan, right: LogicalPlan, mode: ApplyMode, output: readonly PlanColumn[]): Apply {
@@ -96,6 +97,7 @@ export function lateralJoin(left: LogicalPlan, right: LogicalPlan, outer: boolea
 }
 
 export function applyPending(plan: LogicalPlan, applies: readonly PendingApply[]): LogicalPlan {
+  checkSubqueryCount(applies.length);
   return applies.reduce<LogicalPlan>((left, { mode, plan: right, output }) => apply(left, right, mode, output), plan);
 }
 

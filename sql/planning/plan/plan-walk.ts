@@ -1,6 +1,6 @@
 /** Traverses and rebuilds logical plans, and finds the outer columns that a plan references. */
 
-import { flatMap } from '../../../base/index.ts';
+import { flatMap, mapSteps, type Steps } from '../../../base/index.ts';
 import { type Expression, type FieldType, isPure, type WindowDescriptor } from '../../../engine/index.ts';
 import {
   callsWithSideEffects,
@@ -69,6 +69,15 @@ export function mapChildren(plan: LogicalPlan, map: (child: LogicalPlan) => Logi
       return child === plan.child ? plan : { ...plan, child, columns: child.columns };
     }
   }
+}
+
+export function* mapChildrenInSteps(
+  plan: LogicalPlan,
+  map: (child: LogicalPlan) => Steps<LogicalPlan>,
+): Steps<LogicalPlan> {
+  const children = yield* mapSteps(childrenOf(plan), map);
+  let at = 0;
+  return mapChildren(plan, () => children[at++] as LogicalPlan);
 }
 
 export function withLeft<Plan extends Join | Apply>(plan: Plan, left: LogicalPlan): Plan {

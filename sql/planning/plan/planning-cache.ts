@@ -1,32 +1,43 @@
 /**
- * Caches for what the optimizer derives from plan nodes, which are immutable. They are emptied whenever a plan is finished.
- * A WeakMap would need no emptying, but each of its entries costs more than most of these values take to compute.
+ * Caches for what the optimizer derives from plan nodes, which are immutable. Their entries last while one plan is optimized.
+ * A WeakMap would need no such scope, but each of its entries costs more than most of these values take to compute.
  */
 
+import type { Steps } from '../../../base/index.ts';
+
+/** The entries of each cache, by its number. */
+type Scope = (Map<object, unknown> | undefined)[];
+
+let scope: Scope = [];
+let cacheCount = 0;
+
 export class PlanningCache<Node extends object, Value> {
-  /** Each plan gets a new Map. A cleared one would keep all plans until a full collection (see `GcFriendlyMap`). */
-  #entries: Map<Node, Value> | undefined;
+  readonly #number = cacheCount++;
 
   get(node: Node): Value | undefined {
-    return this.#entries?.get(node);
+    return scope[this.#number]?.get(node) as Value | undefined;
   }
 
   has(node: Node): boolean {
-    return this.#entries?.has(node) === true;
+    return scope[this.#number]?.has(node) === true;
   }
 
   set(node: Node, value: Value): void {
-    if (this.#entries === undefined) usedCaches.push(this);
-    (this.#entries ??= new Map()).set(node, value);
-  }
-
-  clear(): void {
-    this.#entries = undefined;
+    (scope[this.#number] ??= new Map()).set(node, value);
   }
 }
 
-const usedCaches: { clear(): void }[] = [];
-
-export function clearPlanningCaches(): void {
-  while (usedCaches.length > 0) usedCaches.pop()?.clear();
+/** Runs steps with caches of their own, since other statements are planned between them. */
+export function* withPlanningCaches<T>(steps: Steps<T>): Steps<T> {
+  const own = scope;
+  for (;;) {
+    scope = own;
+    try {
+      const next = steps.next();
+      if (next.done === true) return next.value;
+    } finally {
+      scope = [];
+    }
+    yield;
+  }
 }

@@ -83,13 +83,13 @@ function changedMetadata(account: Account, { comment, attribute }: UserOptions):
   if (attribute === undefined) return comment === undefined ? {} : { comment };
   const patch = tryParseJson(attribute);
   if (patch === undefined || !isJsonObject(patch)) throw sqlErrors.invalidUserAttribute();
-  return { comment, attribute: new Json(mergePatch(metadataOf(account) ?? null, patch)).toString() };
+  return { comment, attribute: new Json(mergePatch(metadataOf(account) ?? null, [patch])).toString() };
 }
 
 /** Returns ATTRIBUTE and COMMENT merged into one JSON object. */
 export function metadataOf({ attribute, comment }: Account): JsonNode | undefined {
   const known = attribute === undefined ? undefined : tryParseJson(attribute);
-  return comment === undefined ? known : mergePatch(known ?? null, new Map([['comment', comment]]));
+  return comment === undefined ? known : mergePatch(known ?? null, [new Map([['comment', comment]])]);
 }
 
 /** The column `User_attributes` of `mysql.user`. */

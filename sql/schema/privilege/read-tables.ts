@@ -11,7 +11,7 @@ import { givenOrCurrentDatabase } from '../../statement/default-database.ts';
 import type { PrivilegeTargetTable, TableRequirement } from '../../statement/required-privileges.ts';
 
 /** Names of the common table expressions in scope. They are case-sensitive, as in the planner. */
-type CteScope = ReadonlySet<string>;
+type CteScope = Pick<ReadonlySet<string>, 'has'>;
 
 const EMPTY_CTE_SCOPE: CteScope = new Set();
 
@@ -68,11 +68,12 @@ function visitWithClause(
   visit: (value: unknown, scope: CteScope) => void,
 ): CteScope {
   if (node.with === undefined) return outer;
-  const scope = new Set(outer);
+  const names = new Set<string>();
+  const scope = { has: (name: string) => names.has(name) || outer.has(name) };
   for (const { name, query } of node.with.tables) {
-    if (node.with.recursive) scope.add(name.name);
-    visit(query, new Set(scope));
-    scope.add(name.name);
+    if (node.with.recursive) names.add(name.name);
+    visit(query, scope);
+    names.add(name.name);
   }
   return scope;
 }

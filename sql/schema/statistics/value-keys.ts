@@ -4,7 +4,7 @@
  */
 
 import { commonPrefixLength, readBinary, writeBinary } from '../../../base/index.ts';
-import { type Datum, encodeKeyDatum, type FieldType } from '../../../engine/index.ts';
+import { type Datum, encodeKeyDatum, type FieldType, findMember } from '../../../engine/index.ts';
 import { keyBound } from '../table/key-bounds.ts';
 
 const MAX_KEY_BYTES = 64;
@@ -42,8 +42,7 @@ export function keyPositionOf(value: Datum, from: FieldType, column: FieldType):
 }
 
 function keyPositionOfEnumMember(text: string, column: FieldType): KeyPosition {
-  const wanted = text.toLowerCase();
-  const member = column.elements.findIndex((element) => element.toLowerCase() === wanted) + 1;
+  const member = findMember(column.elements, text, column.collation);
   return member === 0 ? { kind: 'below' } : { kind: 'at', key: valueKey(member, column) };
 }
 

@@ -11,6 +11,7 @@ import {
   Decimal,
   daysInMonth,
   type FieldType,
+  findMember,
   INT64_MAX,
   INT64_MIN,
   MICROS_PER_DAY,
@@ -37,7 +38,7 @@ export function keyBound(value: Datum, from: FieldType, column: FieldType): KeyB
   // The next two cases are used only for equality. A string that is not a member maps to 0, the index of ENUM's empty
   // error value.
   if (column.class === 'enum' && typeof value === 'string')
-    return exactBound(column.elements.findIndex((member) => from.collation.compare(member, value) === 0) + 1);
+    return exactBound(findMember(column.elements, value, from.collation));
   if (column.class === 'string' && value instanceof Uint8Array) {
     const text = column.charset.decodeExactly(value);
     return text === undefined ? { kind: 'below' } : exactBound(text);

@@ -96,7 +96,7 @@ async function checkHints(session: Session, statement: Statement, source: Buffer
   const obeyedHints = new Set<Hint | IndexHint>();
   const types = new Array<undefined>(countParameters(statement)).fill(undefined);
   const request = { ...plans.request(types), findBinding: undefined, obeyedHints };
-  const plan = await plans.runPlanner(request, () => planner.plan(statement, source, request));
+  const plan = await plans.runPlanner(statement, request, () => planner.plan(statement, source, request));
   access.check(plan.needs);
   for (const site of hintableNodes(statement)) {
     const hints = site.kind === 'table' ? site.indexHints : site.kind === 'join' ? [] : site.hints;

@@ -5,7 +5,6 @@ import type { FieldType } from '../../../engine/index.ts';
 import type { Description, PreparedText } from '../plan-cache/prepared-texts.ts';
 import type { Session } from '../state/session.ts';
 import { hasAsOfClause } from '../state/stale-reads.ts';
-import { isLong } from '../state/statement-kinds.ts';
 import { statementToValidate } from './prepare-validation.ts';
 import { findProcedure } from './programs/program-settings.ts';
 import { hasInto } from './select-into.ts';
@@ -43,9 +42,7 @@ function describe(
   const { planner } = session;
   const describing = { ...request, describePlaceholder };
   const plan = session.plans.withBinlogCatchUp(() =>
-    isLong(statement)
-      ? session.plans.runSteps(planner.planInSteps(lookedUp, source, describing))
-      : planner.plan(lookedUp, source, describing),
+    session.plans.runSteps(planner.plan(lookedUp, source, describing)),
   );
   return chain(plan, (ready) => {
     const { needs, dependencies } = ready;

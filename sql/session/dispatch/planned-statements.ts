@@ -30,7 +30,8 @@ import { accessForPast } from '../state/past-privileges.ts';
 import type { PlanRunner } from '../state/plan-runner.ts';
 import type { ResultDestination, SessionWith } from '../state/session.ts';
 import { accessForSource, hasAsOfClause, historicalReadOf, sourceTimestamp } from '../state/stale-reads.ts';
-import { hasIgnoreModifier, isLong, statementKindOf } from '../state/statement-kinds.ts';
+import { hasIgnoreModifier, statementKindOf } from '../state/statement-kinds.ts';
+import type { OlderSnapshotTransaction } from '../state/statement-planner.ts';
 import { timeZoneOf } from '../variables/time-zone.ts';
 import { requireVariable } from '../variables/variable-definition.ts';
 import { withDdlSideEffects } from './ddl-side-effects.ts';
@@ -167,17 +168,13 @@ export class PlannedStatements {
       this.#session.server.planCacheCounts.miss(isCacheable ? reason : 'uncacheable');
       if (isCacheable)
         plans.offer(missed, state.planning.settings, planner, { plan: ready, kind, ignore, counter, memoryBytes });
-      const done = this.#runner.run(ready, values, kind, ignore, answer);
-      return isPromise(done)
-        ? this.#retryOnSchemaChange(done, () => this.runCached(text, answer, runParsed, origin))
-        : done;
+      return this.#runner.run(ready, values, kind, ignore, answer);
     };
-    const planAndRun = (): ValueOrPromise<void> =>
-      chain(
-        this.#session.plans.runPlanner(request, () => planner.plan(statement, text, request)),
-        run,
-      );
-    return this.#session.server.runningStatementMemory.withMemoryCharged(memoryBytes, planAndRun);
+    const planAndRun = (): ValueOrPromise<void> => this.#planThen(statement, text, request, undefined, run);
+    const done = this.#session.server.runningStatementMemory.withMemoryCharged(memoryBytes, planAndRun);
+    return isPromise(done)
+      ? this.#retryOnSchemaChange(done, () => this.runCached(text, answer, runParsed, origin))
+      : done;
   }
 
   runStatement(statement: Statement, source: Buffer, answer: ResultDestination): ValueOrPromise<void> {
@@ -192,12 +189,7 @@ export class PlannedStatements {
     const { plans, server } = this.#session;
     if (!isSchemaChange(statement)) server.planCacheCounts.miss('uncacheable');
     const run = (ready: ExecutablePlan): ValueOrPromise<void> => this.#runStatementPlan(ready, [], statement, answer);
-    const done =
-      behind !== undefined
-        ? chain(plans.planBehind(statement, source, plans.request([]), behind), run)
-        : this.#mayYield(statement)
-          ? this.#planWithYields(statement, source, plans.request([]), run)
-          : chain(plans.plan(statement, source, plans.request([])), run);
+    const done = this.#planThen(statement, source, plans.request([]), behind, run);
     return isPromise(done) ? this.#retryOnSchemaChange(done, () => this.#planAndRun(statement, source, answer)) : done;
   }
 
@@ -256,33 +248,29 @@ export class PlannedStatements {
         prepared.plan = withPlan(prepared.plan, { settings, plan: ready, types, stringParameters }, planner);
       return this.#runStatementPlan(ready, values, statement, answer, prepared.isStrict);
     };
-    if (behind !== undefined) return chain(plans.planBehind(statement, source, request, behind), run);
-    if (this.#mayYield(statement)) return this.#planWithYields(statement, source, request, run);
-    return chain(
-      plans.runPlanner(request, () => planner.plan(statement, source, request)),
-      run,
-    );
+    return this.#planThen(statement, source, request, behind, run);
   }
 
-  /**
-   * Planning yields only on the first attempt. Otherwise, frequent schema changes could keep it from ever finishing.
-   */
-  #mayYield(statement: Statement): boolean {
-    return isLong(statement) && this.#replanCount === 0 && !isSchemaChange(statement);
-  }
-
-  /** Plans a long statement, and yields between the planning steps. Throws SchemaChangedError. */
-  #planWithYields(
+  /** Plans a statement and runs it. Throws SchemaChangedError if planning paused, and the plan is outdated. */
+  #planThen(
     statement: Statement,
     source: Buffer,
     request: PlanRequest,
+    behind: OlderSnapshotTransaction | undefined,
     run: (plan: ExecutablePlan) => ValueOrPromise<void>,
   ): ValueOrPromise<void> {
     const { plans, planner } = this.#session;
     const { version } = planner.schema();
-    const plan = plans.runPlanner(request, () => plans.runSteps(planner.planInSteps(statement, source, request)));
-    return chain(plan, (ready) => {
-      if (planner.schema().version !== version) throw new SchemaChangedError();
+    const plan =
+      behind === undefined
+        ? plans.plan(statement, source, request)
+        : plans.planBehind(statement, source, request, behind);
+    if (!isPromise(plan)) return run(plan);
+    return plan.then((ready) => {
+      const holds =
+        planner.schema().version === version ||
+        (ready.dependencies?.areCurrent(planner) === true && this.#suitsSnapshot(ready));
+      if (!holds) throw new SchemaChangedError();
       return run(ready);
     });
   }
@@ -336,20 +324,19 @@ export class PlannedStatements {
       return this.#writeFromStaleRead(sourceTs, async (past) => {
         const request = { ...newRequest(), past };
         await this.#session.withAccess(await accessForSource(this.#session, statement, sourceTs), async () =>
-          run(await plans.runPlanner(request, () => plans.planner.plan(statement, source, request))),
+          this.#planThen(statement, source, request, undefined, run),
         );
       });
     }
     const past = await historicalReadOf(this.#session, statement, { source, parameters });
     const request = newRequest();
     if (past === undefined) {
-      const plan = plans.runPlanner(request, () => planner.plan(statement, source, request));
-      const done = Promise.resolve(chain(plan, run));
+      const done = Promise.resolve(this.#planThen(statement, source, request, undefined, run));
       return this.#retryOnSchemaChange(done, () => this.#runStaleRead(prepared, parameters, answer));
     }
     const schema = await planner.catalog.snapshotAt(past.ts);
     await this.#session.withAccess(await accessForPast(this.#session, past, schema), async () => {
-      const plan = await plans.runPlanner(request, () => planner.planAt(statement, source, request, schema));
+      const plan = await plans.runPlanner(statement, request, () => planner.planAt(statement, source, request, schema));
       if (plan.isWrite) throw sqlErrors.cantExecuteInReadOnlyTransaction();
       // With tidb_read_staleness, information_schema keeps describing the present, as SHOW does.
       const described = statements.described ?? (past.origin === 'tidb_read_staleness' ? undefined : schema);

@@ -5,15 +5,7 @@
  * which none of them applies.
  */
 
-import {
-  chain,
-  isPromise,
-  runSteps,
-  type ValueOrPromise,
-  withFinally,
-  yieldNow,
-  yieldToSockets,
-} from '../../../base/index.ts';
+import { chain, isPromise, type ValueOrPromise, withFinally, yieldNow, yieldToSockets } from '../../../base/index.ts';
 import { sqlErrors, type TypedValue } from '../../../engine/index.ts';
 import {
   type LoadData,
@@ -107,10 +99,10 @@ export class StatementDispatcher implements StatementRunner {
   };
 
   #parseNext(statements: StatementText, from: number, text: Buffer): ValueOrPromise<ParsedStatement> {
-    const { env, server } = this.#session;
+    const { plans, server } = this.#session;
     const options = this.#unpreparedParseOptions();
     if (text.length - from < LONG_STATEMENT_BYTES) return statements.next(from, options);
-    return server.runningStatementMemory.parseAlone(() => runSteps(statements.nextInSteps(from, options), env));
+    return server.runningStatementMemory.parseAlone(() => plans.runSteps(statements.nextInSteps(from, options)));
   }
 
   #unpreparedParseOptions(): ParseOptions {
@@ -356,6 +348,7 @@ export class StatementDispatcher implements StatementRunner {
   }
 
   async evaluate(expression: string | Buffer): Promise<TypedValue> {
+    await this.#session.planRunner.yieldIfDue();
     const writer = new CapturingWriter();
     await this.runText(Buffer.concat([Buffer.from('SELECT '), Buffer.from(expression)]), {
       writer,

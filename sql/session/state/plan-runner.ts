@@ -3,7 +3,7 @@
  * on errors. It stays synchronous as long as the store does and the client keeps reading.
  */
 
-import { chain, isPromise, type ValueOrPromise, withFinally } from '../../../base/index.ts';
+import { chain, isPromise, Task, type ValueOrPromise, withFinally } from '../../../base/index.ts';
 import {
   type Batch,
   type Datum,
@@ -11,6 +11,7 @@ import {
   SpillableRowBuffer,
   StatementSuspended,
   sliceBatch,
+  sqlErrors,
 } from '../../../engine/index.ts';
 import { DeadlockError, LostLockError, TransactionError } from '../../../tikv-lite/index.ts';
 import { lockTables } from '../../execution/executor/table-guard.ts';
@@ -49,6 +50,10 @@ export class PlanRunner {
   waits: StatementWaits;
   #keepsWaitResults = false;
   #ignoresExecutionTimeout = false;
+  /** Paces a command that works through a list. */
+  #commandTask: Task | undefined;
+  /** When the statement began, if parsing or planning it took long enough to pause. */
+  #preparationStartMs: number | undefined;
   /** Whether the last query did a full table scan. */
   readsWholeTable = false;
   /** The totals over all plans of the current command. */
@@ -78,6 +83,8 @@ export class PlanRunner {
     this.rowsExamined = 0;
     this.bytesExamined = 0;
     this.rowsReturned = 0;
+    this.#commandTask = undefined;
+    this.#preparationStartMs = undefined;
     this.#keepsWaitResults = false;
   }
 
@@ -97,6 +104,22 @@ export class PlanRunner {
   checkInterrupted(): void {
     if (this.#running === undefined) this.#session.checkKilled();
     else this.#running.checkInterrupted();
+  }
+
+  /** A command calls this between the items of a list. It yields if the time slice is over. Throws like `checkInterrupted`. */
+  yieldIfDue(): Promise<void> | undefined {
+    this.#commandTask ??= new Task(this.#session.env, this.#session);
+    return this.#commandTask.yieldIfDue()?.then(() => this.checkInterrupted());
+  }
+
+  /** Like `checkInterrupted`, for a statement that is being parsed or planned since `startMs`. */
+  checkPreparation(startMs: number, isQuery: boolean, hintedLimitMs: number | undefined): void {
+    this.checkInterrupted();
+    if (this.#running !== undefined || this.#ignoresExecutionTimeout) return;
+    this.#preparationStartMs ??= startMs;
+    const limitMs = isQuery ? (hintedLimitMs ?? this.#session.state.maxExecutionMs) : 0;
+    if (limitMs > 0 && this.#session.env.clock.monotonicMs() >= this.#preparationStartMs + limitMs)
+      throw sqlErrors.queryTimeout();
   }
 
   /**
@@ -122,6 +145,7 @@ export class PlanRunner {
     const outer = this.#running;
     const deadlineMs = this.#ignoresExecutionTimeout || outer !== undefined ? 0 : this.#deadlineMs(plan, kind);
     this.#ignoresExecutionTimeout = false;
+    this.#preparationStartMs = undefined;
     const limitMs = plan.isOneRow === true ? 0 : deadlineMs;
     const run = new StatementRun(this.#session, parameters, kind, ignore, limitMs, outer);
     run.namedTables = plan.namedTables;
@@ -231,7 +255,7 @@ export class PlanRunner {
     const limitMs = plan.maxExecutionTimeMs ?? this.#session.state.maxExecutionMs;
     if (limitMs === 0) return 0;
     this.#session.usage.counters.add('Max_execution_time_set');
-    return this.#session.env.clock.monotonicMs() + limitMs;
+    return (this.#preparationStartMs ?? this.#session.env.clock.monotonicMs()) + limitMs;
   }
 
   #runAttempt(

@@ -26,7 +26,7 @@ export class Savepoints {
   add(savepoint: Savepoint): void {
     const at = this.#find(savepoint.name);
     if (at >= 0) this.#savepoints.splice(at, 1);
-    if (this.#savepoints.length >= MAX_SAVEPOINTS) throw sqlErrors.outOfResources();
+    if (this.#savepoints.length >= MAX_SAVEPOINTS) throw sqlErrors.tooManySavepoints(MAX_SAVEPOINTS);
     this.#savepoints.push({ ...savepoint, name: savepoint.name.toLowerCase() });
   }
 
@@ -59,7 +59,8 @@ export class Savepoints {
   }
 
   #find(name: string): number {
-    return this.#savepoints.findIndex((savepoint) => savepoint.name === name.toLowerCase());
+    const wanted = name.toLowerCase();
+    return this.#savepoints.findLastIndex((savepoint) => savepoint.name === wanted);
   }
 
   #require(name: string): number {

@@ -4,6 +4,7 @@ import { chain, isPromise, relieveHeap, runSteps, type Steps, type ValueOrPromis
 import type { FieldType } from '../../../engine/index.ts';
 import type { ParseOptions, Statement } from '../../../parser/index.ts';
 import { TransactionError } from '../../../tikv-lite/index.ts';
+import { leadingSelect, timeLimitHint } from '../../planning/binder/prepare-query.ts';
 import { RoutedStorage } from '../../schema/temporary/routed-storage.ts';
 import { TemporaryTables } from '../../schema/temporary/temporary-tables.ts';
 import { requireHeap } from '../../statement/heap-headroom.ts';
@@ -25,6 +26,9 @@ const STORED_PROGRAM_PLAN_BYTES = 8192;
 
 /** The heap that must remain free for the schema to grow, so that statements can still use or shrink it. */
 const DDL_HEAP_HEADROOM_BYTES = 16 * 1024 * 1024;
+
+/** About what parsing or planning allocates between two pauses. */
+const STEPS_HEAP_HEADROOM_BYTES = 4 * 1024 * 1024;
 
 export class SessionPlans {
   /** Undefined until the session creates a temporary table. */
@@ -89,9 +93,7 @@ export class SessionPlans {
   ): ValueOrPromise<ExecutablePlan> {
     const isQuery = statement.kind === 'query' || statement.kind === 'explain';
     if (!isQuery || locksRows(statement)) return this.plan(statement, source, request);
-    try {
-      return this.runPlanner(request, () => this.planner.planBehind(statement, source, request, behind));
-    } catch (error) {
+    const rollBack = (error: unknown): ValueOrPromise<never> => {
       const { locks, transaction } = this.#session;
       // In a trigger or function, the outer statement rolls the transaction back.
       if (!(error instanceof TransactionError) || locks.innerDepth > 0) throw error;
@@ -99,6 +101,14 @@ export class SessionPlans {
       return chain(transaction.abort(cause), () => {
         throw cause;
       });
+    };
+    try {
+      const plan = this.runPlanner(statement, request, () =>
+        this.planner.planBehind(statement, source, request, behind),
+      );
+      return isPromise(plan) ? plan.catch(rollBack) : plan;
+    } catch (error) {
+      return rollBack(error);
     }
   }
 
@@ -106,19 +116,32 @@ export class SessionPlans {
     // The whole schema is in the heap of every server.
     const mayGrow = statement.kind.startsWith('create-') || statement.kind === 'alter-table';
     if (mayGrow) requireHeap(this.#session.server.env.host, DDL_HEAP_HEADROOM_BYTES);
-    return this.runPlanner(request, () => this.planner.plan(statement, source, request));
-  }
-
-  /** Runs the planning steps, and yields between them. */
-  runSteps(steps: Steps<ExecutablePlan>): ValueOrPromise<ExecutablePlan> {
-    return runSteps(steps, this.#session.server.env);
+    return this.runPlanner(statement, request, () => this.planner.plan(statement, source, request));
   }
 
   /**
-   * Runs `plan`. If planning fails, privileges are checked first, so that the error reveals nothing to an unauthorized
+   * Runs the steps that prepare a statement, and lets other sessions run between them. KILL ends them, and so does the time
+   * limit of `statement`, which then counts from their start. Throws 1317, 3024 and 1037.
+   */
+  runSteps<T>(steps: Steps<T>, statement?: Statement): ValueOrPromise<T> {
+    const { planRunner, server } = this.#session;
+    return runSteps(steps, server.env, (startMs) => {
+      const hint = statement?.kind === 'query' ? timeLimitHint(leadingSelect(statement)) : undefined;
+      planRunner.checkPreparation(startMs, statement?.kind === 'query', Number(hint?.argument ?? 0) || undefined);
+      requireHeap(server.env.host, STEPS_HEAP_HEADROOM_BYTES);
+    });
+  }
+
+  /**
+   * Runs the planner. If planning fails, privileges are checked first, so that the error reveals nothing to an unauthorized
    * user.
    */
-  runPlanner(request: PlanRequest, plan: () => ValueOrPromise<ExecutablePlan>): ValueOrPromise<ExecutablePlan> {
+  runPlanner(
+    statement: Statement,
+    request: PlanRequest,
+    steps: () => Steps<ExecutablePlan>,
+  ): ValueOrPromise<ExecutablePlan> {
+    const plan = (): ValueOrPromise<ExecutablePlan> => this.runSteps(steps(), statement);
     const refused = (error: unknown): never => {
       this.#session.access.check([...request.needs]);
       throw error;

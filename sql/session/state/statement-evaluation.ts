@@ -38,6 +38,10 @@ export interface EvaluatingSession extends FrameHost {
   readonly server: Pick<ServerContext, 'memory' | 'statementMemoryBytes'>;
 }
 
+const MIN_LONG_CALL_MICROS = 20;
+/** Several calls on long values that take this long without a yield count as one long call. */
+const MAX_LONG_VALUE_MICROS = 300_000;
+
 export class StatementEvaluation extends StatementFrame implements EvaluationContext {
   readonly statementKind: StatementKind;
   readonly ignoreErrors: boolean;
@@ -47,9 +51,13 @@ export class StatementEvaluation extends StatementFrame implements EvaluationCon
    * ('met').
    */
   longCalls: 'stay' | 'move' | 'met' = 'stay';
+  /** A helper would have about as much memory as the statement has here. */
+  hasLargeHelper = false;
   readonly #session: EvaluatingSession;
   #statementTimeMicros = -1;
   #spill: StatementSpill | undefined;
+  /** The time of the calls on long values in the time slice `slice`, and the end of the last one. */
+  #longValueWork: { readonly slice: number; micros: number; endMicros: number } | undefined;
 
   constructor(
     session: EvaluatingSession,
@@ -152,6 +160,23 @@ export class StatementEvaluation extends StatementFrame implements EvaluationCon
     const { files } = this.#session.server.memory;
     if (files !== undefined) this.#spill ??= new StatementSpill(files, this.#session, () => this.heldBytes);
     return this.#spill;
+  }
+
+  beforeCallOnHugeValue(): void {
+    if (this.hasLargeHelper) this.beforeLongCall();
+  }
+
+  afterCallOnLongValues(startMicros: number): void {
+    const nowMicros = this.currentMicros();
+    if (nowMicros - startMicros < MIN_LONG_CALL_MICROS) return;
+    if (this.#longValueWork?.slice !== this.timeSlices)
+      this.#longValueWork = { slice: this.timeSlices, micros: 0, endMicros: 0 };
+    const work = this.#longValueWork;
+    // The calls among its arguments have been counted already.
+    work.micros += nowMicros - Math.max(startMicros, work.endMicros);
+    work.endMicros = nowMicros;
+    this.checkInterrupted();
+    if (work.micros >= MAX_LONG_VALUE_MICROS && work.micros > 2 * (nowMicros - startMicros)) this.beforeLongCall();
   }
 
   beforeLongCall(step?: ResumableCallStep): void {

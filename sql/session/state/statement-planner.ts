@@ -49,19 +49,22 @@ export interface StatementPlanner {
    * servers.
    */
   reloadSchemaAt(ts: Ts): Promise<CatalogSnapshot> | undefined;
-  /** `source` is the UTF-8 text that the statement's spans refer to. Throws SqlError. */
-  plan(statement: Statement, source: Uint8Array, request: PlanRequest): ValueOrPromise<ExecutablePlan>;
-  /** Like `plan`, in steps between which the caller can yield. It uses the schema at the time of the first step. */
-  planInSteps(statement: Statement, source: Uint8Array, request: PlanRequest): Steps<ExecutablePlan>;
+  /** Uses the schema at the time of the first step. `source` is the UTF-8 text that the statement's spans refer to. Throws SqlError. */
+  plan(statement: Statement, source: Uint8Array, request: PlanRequest): Steps<ExecutablePlan>;
   /** Like `plan`, with the schema of an earlier timestamp. The plan must be executed at that timestamp. */
-  planAt(statement: Statement, source: Uint8Array, request: PlanRequest, schema: CatalogSnapshot): ExecutablePlan;
+  planAt(
+    statement: Statement,
+    source: Uint8Array,
+    request: PlanRequest,
+    schema: CatalogSnapshot,
+  ): Steps<ExecutablePlan>;
   /** Like `plan`, for a query at the snapshot of a transaction that is older than the newest schema. Throws 1412. */
   planBehind(
     statement: Statement,
     source: Uint8Array,
     request: PlanRequest,
     transaction: OlderSnapshotTransaction,
-  ): ExecutablePlan;
+  ): Steps<ExecutablePlan>;
   /** Returns the stored tables as the consistent reads of `transaction` see them. */
   schemaBehind(transaction: OlderSnapshotTransaction): CatalogSnapshot;
   /** Plans one batch of LOAD DATA. `ignore` is set by IGNORE or implied by LOCAL. Throws SqlError. */

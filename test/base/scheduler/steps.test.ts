@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { mapInSteps, runSteps, runToCompletion, type Timers, withScheduler } from '../../../base/index.ts';
+import { mapInSteps, runSteps, runToCompletion, type Timers, withScheduler, type Steps } from '../../../base/index.ts';
 
 /** Each item takes a millisecond. */
 function squares(count: number, activeRounds = 0) {
@@ -41,6 +41,23 @@ test('a long task pauses longer while other requests keep completing, up to a qu
     await runSteps(steps, env);
     assert.deepEqual(pausesAtMs, new Array(rounds).fill(64));
   }
+});
+
+test('an interruption ends the steps at a pause, and runs their finally blocks but not their catch blocks', async () => {
+  const { env, steps, pausesAtMs } = squares(200);
+  const blocks: string[] = [];
+  function* guarded(): Steps<void> {
+    try {
+      yield* steps;
+    } catch {
+      blocks.push('catch');
+    } finally {
+      blocks.push('finally');
+    }
+  }
+  const interrupt = (): void => assert.ok(pausesAtMs.length < 2, 'killed');
+  await assert.rejects(async () => runSteps(guarded(), env, interrupt), /killed/);
+  assert.deepEqual([pausesAtMs, blocks], [[64, 128], ['finally']]);
 });
 
 test('runSteps returns synchronously for short work', () => {

@@ -7,7 +7,7 @@
  *   estimated rows of each node.
  */
 
-import { realEnv } from '../../../base/index.ts';
+import { realEnv, runToCompletion } from '../../../base/index.ts';
 import { fieldTypes, findCollation, type TypedValue } from '../../../engine/index.ts';
 import { parse } from '../../../parser/index.ts';
 import type { PlanEnvironment } from '../../../sql/planning/binder/bind-context.ts';
@@ -92,7 +92,7 @@ async function planLines(
       before = text;
     },
   };
-  const { plan, initial } = prepareQuery(statement, environment);
+  const { plan, initial } = runToCompletion(prepareQuery(statement, environment));
   await catalog.close();
   const physical = [...initial.map((subquery) => subquery.plan), plan].flatMap((part) => physicalLines(part, 1));
   return [...lines, 'executed:', ...physical];

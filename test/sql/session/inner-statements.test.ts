@@ -50,10 +50,10 @@ function withBody(harness: SqlHarness, body: Body): void {
     },
   });
   const original = planner.plan.bind(planner);
-  planner.plan = (statement, source, request) =>
-    chain(original(statement, source, request), (made) =>
-      Buffer.from(source).includes('watched') ? watching(made) : made,
-    );
+  planner.plan = function* (statement, source, request) {
+    const made = yield* original(statement, source, request);
+    return Buffer.from(source).includes('watched') ? watching(made) : made;
+  };
 }
 
 async function opened(harness: SqlHarness): Promise<SqlHarness> {

@@ -1,6 +1,6 @@
 /**
  * Tests that planning a long statement yields between steps, and that changes made by other sessions meanwhile take
- * effect.
+ * effect, as do KILL and time limits.
  */
 
 import assert from 'node:assert/strict';
@@ -79,4 +79,24 @@ test('a write updates an index that was added while the write was being planned'
     assert.deepEqual(indexed, await rowsOf(client, 'SELECT id, v FROM c USE INDEX ()'));
   }
   assert.deepEqual(await rowsOf(client, 'SELECT * FROM c'), [{ id: 2, v: 12 }]);
+});
+
+test('a short statement also pauses while it is planned, and KILL QUERY ends it there', async () => {
+  await client.query('CREATE TABLE k (id INT PRIMARY KEY)');
+  // Planning would fail if it went on to the unknown column.
+  const query = 'SELECT unknown FROM k, k k2';
+  const kill = `KILL QUERY ${client.threadId}`;
+  await assert.rejects(beside(kill, () => client.query(query)), { errno: 1317 });
+  await assert.rejects(beside(kill, () => client.prepare(query)), { errno: 1317 });
+  await assert.rejects(client.query(query), { errno: 1054 });
+});
+
+test('the time limit of a query ends its planning', async () => {
+  await client.query('CREATE TABLE l (id INT PRIMARY KEY)');
+  const hinted = 'SELECT /*+ MAX_EXECUTION_TIME(20) */ unknown FROM l, l l2';
+  await assert.rejects(beside('DO 1', () => client.query(hinted)), { errno: 3024 });
+  await client.query('SET max_execution_time = 20');
+  await assert.rejects(beside('DO 1', () => client.query('SELECT unknown FROM l, l l2')), { errno: 3024 });
+  await assert.rejects(beside('DO 1', () => client.query('UPDATE l, l l2 SET unknown = 1')), { errno: 1054 });
+  await client.query('SET max_execution_time = 0');
 });

@@ -98,7 +98,7 @@ async function run(session: GatewaySession, script: string): Promise<void> {
 
 /** Returns a function that returns how many statements were planned during `work`. */
 function planCounter({ mock }: TestContext): (work: () => Promise<unknown>) => Promise<number> {
-  const spies = [mock.method(SqlPlanner.prototype, 'planInSteps'), mock.method(SqlPlanner.prototype, 'planBehind')];
+  const spies = [mock.method(SqlPlanner.prototype, 'plan'), mock.method(SqlPlanner.prototype, 'planBehind')];
   return async (work) => {
     for (const spy of spies) spy.mock.resetCalls();
     await work();

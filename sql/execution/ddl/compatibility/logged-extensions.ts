@@ -7,8 +7,9 @@ import type { ColumnInfo, TableInfo, VectorFormat } from '../../../../engine/ind
 import type * as ddl from '../../../../parser/index.ts';
 import { quoteIdentifier, quoteQualified, quoteStringFor } from '../../../../parser/index.ts';
 import { columnarReplicasOf } from '../../../schema/catalog/columnar-replicas.ts';
+import { findNamed } from '../../../schema/find-named.ts';
 import { policyOf } from '../../../schema/placement/placed-table.ts';
-import { findNamed, type QualifiedName } from '../ddl-context.ts';
+import type { QualifiedName } from '../ddl-context.ts';
 import { autoIdCacheClause, placementText, ttlText } from '../show-create.ts';
 import { changesTtl } from '../ttl-options.ts';
 

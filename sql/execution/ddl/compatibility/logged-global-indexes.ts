@@ -11,8 +11,9 @@ import {
   type Identifier,
   quoteIdentifier,
 } from '../../../../parser/index.ts';
+import { findNamed } from '../../../schema/find-named.ts';
 import { isUniqueAcrossPartitions } from '../../../schema/partition/partition-function.ts';
-import { findNamed, type TableChange } from '../ddl-context.ts';
+import type { TableChange } from '../ddl-context.ts';
 import { canBeGlobal } from '../partitions/index-scope.ts';
 import {
   columnLine,

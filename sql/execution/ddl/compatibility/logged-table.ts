@@ -9,12 +9,13 @@ import { DdlTextEditor, nodesOfKind, quoteIdentifier, quoteQualified } from '../
 import { bindRowExpression } from '../../../planning/binder/table-expression.ts';
 import type { LoggedUpdates } from '../../../schema/catalog/ddl-job.ts';
 import type { JobRecorder } from '../../../schema/catalog/job-recorder.ts';
+import { findNamed } from '../../../schema/find-named.ts';
 import { valueText } from '../../../schema/partition/partition-value.ts';
 import type { WrittenTable } from '../../../schema/table/row-changer.ts';
 import { hasZonedDefault, tableInZone } from '../../../schema/table/zoned-default.ts';
 import { givenOrCurrentDatabase } from '../../../statement/default-database.ts';
 import type { DefaultClause } from '../column-definition.ts';
-import { type DdlContext, evaluateConstant, findNamed, type QualifiedName } from '../ddl-context.ts';
+import { type DdlContext, evaluateConstant, type QualifiedName } from '../ddl-context.ts';
 import { withReferencedColumns } from '../foreign-key.ts';
 import { autoRandomText, columnLine, defaultClauses, foreignKeyClause, showCreateTable } from '../show-create.ts';
 import { engineOf, isShownOption } from '../table-options.ts';

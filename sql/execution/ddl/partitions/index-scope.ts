@@ -2,8 +2,9 @@
 
 import { type IndexInfo, isGlobalIndex, isOrderedIndex, sqlErrors, type TableInfo } from '../../../../engine/index.ts';
 import type { Partitioning } from '../../../../parser/index.ts';
+import { findNamed } from '../../../schema/find-named.ts';
 import { warnOfIgnored } from '../../../statement/compatibility.ts';
-import { type DdlContext, findNamed } from '../ddl-context.ts';
+import type { DdlContext } from '../ddl-context.ts';
 import { rowKeyKind } from '../table-definition.ts';
 
 /**

@@ -12,10 +12,11 @@ import {
   type TableInfo,
 } from '../../../../engine/index.ts';
 import type * as ddl from '../../../../parser/index.ts';
+import { findNamed } from '../../../schema/find-named.ts';
 import { emptyPartitions } from '../../../schema/partition/new-ranges.ts';
 import { boundKey, partitionFunction } from '../../../schema/partition/partition-function.ts';
 import type { WrittenTable } from '../../../schema/table/row-changer.ts';
-import { type DdlContext, findNamed } from '../ddl-context.ts';
+import type { DdlContext } from '../ddl-context.ts';
 import { checkPartitioning, MAX_PARTITIONS, PartitionBuilder } from './partition-definition.ts';
 import { replacePartitions } from './replace-partitions.ts';
 

@@ -4,12 +4,12 @@ import { type ColumnInfo, type FieldType, sqlErrors, type TableInfo } from '../.
 import { type Expression, type Identifier, nodesOfKind } from '../../../../parser/index.ts';
 import { isTemporaryTable } from '../../../metadata/temporary-ids.ts';
 import { expressionText } from '../../../planning/binder/expression-text.ts';
+import { findNamed } from '../../../schema/find-named.ts';
 import {
   bindPartitionExpression,
   TEMPORAL_ARGUMENTS,
   type TemporalKind,
 } from '../../../schema/partition/partition-expression.ts';
-import { findNamed } from '../ddl-context.ts';
 import { engineOf } from '../table-options.ts';
 
 const MAX_COLUMNS = 16;

@@ -24,10 +24,11 @@ import {
   readableEntries,
 } from '../../../schema/catalog/recycle-bin.ts';
 import { withTtlDisabled } from '../../../schema/catalog/table-ttl.ts';
+import { findNamed } from '../../../schema/find-named.ts';
 import { policiesOf, policyOf, withPolicy } from '../../../schema/placement/placed-table.ts';
 import type { ProgramInfo, ProgramKind } from '../../../statement/program-info.ts';
 import { ConstraintNames } from '../constraint-names.ts';
-import { type DdlContext, findNamed } from '../ddl-context.ts';
+import type { DdlContext } from '../ddl-context.ts';
 import { checkDanglingReferences, checkReferences } from '../reference-check.ts';
 import { logRecoveredObjects, type RecoveredObjects } from './logged-objects.ts';
 

@@ -82,7 +82,7 @@ function impliedBy(condition: Expression, scope: FromScope): Expression | undefi
 /** Looks through the cast that a comparison adds, if it keeps the order of values. */
 function copyOf(operand: Expression, scope: FromScope): ApproximateCopy | undefined {
   if (operand.kind === 'column') {
-    const column = scope.columns.find(({ uid }) => uid === operand.index);
+    const column = scope.withUid(operand.index);
     const stored = scope.indexed.find((each) => each.column.uid === column?.storedUid)?.column;
     return stored && column?.isDateOfTimestamp === true ? { column: columnOf(stored), agreement: 'zoned' } : undefined;
   }

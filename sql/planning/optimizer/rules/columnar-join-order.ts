@@ -4,7 +4,7 @@
  * programming over subsets. It also chooses the build side of each inner join.
  */
 
-import { groupBy } from '../../../../base/index.ts';
+import { groupBy, type Steps } from '../../../../base/index.ts';
 import type { Expression } from '../../../../engine/index.ts';
 import type { Join, LogicalPlan } from '../../plan/logical-plan.ts';
 import { join } from '../../plan/plan-builders.ts';
@@ -65,13 +65,20 @@ interface JoinSubtree {
   readonly rows: number;
 }
 
-export function orderColumnarJoins(inputs: readonly JoinInput[], conditions: readonly JoinCondition[]): LogicalPlan {
+export function* orderColumnarJoins(
+  inputs: readonly JoinInput[],
+  conditions: readonly JoinCondition[],
+): Steps<LogicalPlan> {
   const edges = edgesOf(inputs, conditions);
   let parts = inputs.map(({ plan, type }, i): JoinSubtree => {
     const rows = type === 'inner' ? estimateRows(plan) : 1;
     return { inputs: inputBit(i), plan, type, rows };
   });
-  while (parts.length > MAX_EXHAUSTIVE_INPUTS) parts = joinSmallestPair(parts, edges);
+  while (parts.length > MAX_EXHAUSTIVE_INPUTS) {
+    parts = joinSmallestPair(parts, edges);
+    yield;
+  }
+  yield;
   return new JoinOrderSearch(parts, edges).best().plan;
 }
 

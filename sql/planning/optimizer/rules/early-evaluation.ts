@@ -4,6 +4,7 @@
  * also sees the rows that the join drops.
  */
 
+import { positionOf } from '../../plan/column-positions.ts';
 import type { Expression } from '../../../../engine/index.ts';
 import { columnOf, columnUids, rewrite, sameExpression } from '../../plan/expressions.ts';
 import { haveSameOrdering } from '../../plan/functional-dependency.ts';
@@ -97,7 +98,7 @@ function isExpensive(expression: Expression): boolean {
 function fannedOutJoinInput(plan: LogicalPlan, read: ReadonlySet<number>, keepsNull: boolean): LogicalPlan | undefined {
   if (read.size === 0 || estimateRows(plan) < MIN_JOINED_ROWS) return undefined;
   const hasAll = ({ columns }: LogicalPlan): boolean =>
-    [...read].every((uid) => columns.some((column) => column.uid === uid));
+    [...read].every((uid) => positionOf(columns, uid) >= 0);
   const inputOf = (node: LogicalPlan): LogicalPlan | undefined => {
     if (node.kind !== 'join') return node.kind === 'selection' ? [node.child].find(hasAll) : undefined;
     const mayUseRight = node.type === 'inner' || (node.type === 'left' && keepsNull);

@@ -4,7 +4,14 @@
  */
 
 import { type CallExpression, type Expression, RowSet } from '../../../../engine/index.ts';
-import { conjuncts, isVolatile, readsAnyColumn, sameTypedExpression } from '../../plan/expressions.ts';
+import { ExpressionIndex } from '../../plan/expression-index.ts';
+import {
+  combineConditions,
+  conjuncts,
+  isVolatile,
+  readsAnyColumn,
+  sameTypedExpression,
+} from '../../plan/expressions.ts';
 
 /**
  * Returns the implied filter, or none if some branch has no condition on only the columns `own`. `others` are the
@@ -24,7 +31,13 @@ export function impliedByOr(or: Expression, own: ReadonlySet<number>, others: Re
       // The branch has been tried as a whole. Trying it again would double the work for each level of nested ORs.
       return part === branch ? [] : impliedByOr(part, own, others);
     });
-    return parts.length === 0 ? [] : [parts.reduce((all, part) => ({ ...or, name: 'and', args: [all, part] }))];
+    return parts.length === 0
+      ? []
+      : [
+          parts.length > LONG_LIST_ITEMS
+            ? combineConditions('and', parts)
+            : parts.reduce((all, part) => ({ ...or, name: 'and', args: [all, part] })),
+        ];
   });
   return branches.length < or.args.length ? [] : [{ ...or, args: branches }];
 }
@@ -38,10 +51,14 @@ function isLongList(call: CallExpression): boolean {
 
 /** Removes duplicate OR conditions and long lists, which arise because pushdown runs more than once. */
 export function withoutDuplicateOrs(conditions: readonly Expression[]): readonly Expression[] {
-  const kept: Expression[] = [];
-  for (const condition of conditions) {
-    const isOr = condition.kind === 'call' && (condition.name === 'or' || isLongList(condition));
-    if (!isOr || !kept.some((known) => sameTypedExpression(known, condition))) kept.push(condition);
-  }
-  return kept;
+  const isList = (condition: Expression): boolean =>
+    condition.kind === 'call' && (condition.name === 'or' || isLongList(condition));
+  if (conditions.filter(isList).length < 2) return conditions;
+  const kept = new ExpressionIndex<Expression>();
+  return conditions.filter((condition) => {
+    if (!isList(condition)) return true;
+    if (kept.find([condition], (known) => sameTypedExpression(known, condition)) !== undefined) return false;
+    kept.add([condition], condition);
+    return true;
+  });
 }

@@ -5,13 +5,14 @@
  * deduplicated for this purpose if that avoids a table scan.
  */
 
-import { memoized } from '../../../../base/index.ts';
+import { memoized, runToCompletion, type Steps, flatMap } from '../../../../base/index.ts';
 import type { Expression } from '../../../../engine/index.ts';
 import { columnUidsOfAll } from '../../plan/expressions.ts';
 import { hasOneRowPerKey } from '../../plan/functional-dependency.ts';
 import type { Join, LogicalPlan } from '../../plan/logical-plan.ts';
 import { join, keepColumns, select } from '../../plan/plan-builders.ts';
-import { mapChildren } from '../../plan/plan-walk.ts';
+import { mapChildrenInSteps } from '../../plan/plan-walk.ts';
+import { PlanningCache } from '../../plan/planning-cache.ts';
 import { usesOnlyColumnar } from '../access-path.ts';
 import { estimateRows } from '../cardinality.ts';
 import { lookupCost, readCost } from '../cost.ts';
@@ -28,12 +29,26 @@ const MAX_EXHAUSTIVE_INPUTS = 10;
 /** Avoiding the scan of a table is not worthwhile if it costs less than this share of the subquery. */
 const MIN_SCAN_TO_SUBQUERY_RATIO = 0.25;
 
+/** In a group of more inputs than this, which MySQL could not join, a greedy step compares only the few smallest. */
+const MAX_COMPARED_INPUTS = 64;
+const CANDIDATES_IN_LARGE_GROUPS = 3;
+
+/** Once the exhaustive searches for one plan have compared this many joins, its further groups are ordered greedily. */
+const MAX_EXHAUSTIVE_JOINS = 50_000;
+const comparedJoins = new PlanningCache<object, number>();
+
 export function reorderJoins(plan: LogicalPlan): LogicalPlan {
-  if (!isReorderable(plan)) return mapChildren(plan, reorderJoins);
+  return runToCompletion(reorderJoinsInSteps(plan));
+}
+
+export function* reorderJoinsInSteps(plan: LogicalPlan): Steps<LogicalPlan> {
+  if (plan.kind === 'data-source') return plan;
+  if (!isReorderable(plan)) return yield* mapChildrenInSteps(plan, reorderJoinsInSteps);
   const opened = withFlattenedInputs(plan);
-  if (opened !== undefined) return reorderJoins(opened);
-  const group = new JoinGroup(plan);
-  const joined = select(usesOnlyColumnar(plan) ? group.columnarOrder() : group.rowStoreOrder(), group.left);
+  if (opened !== undefined) return yield* reorderJoinsInSteps(opened);
+  const group = new JoinGroup();
+  yield* group.collect(plan);
+  const joined = select(yield* usesOnlyColumnar(plan) ? group.columnarOrder() : group.rowStoreOrder(), group.left);
   return group.hasMoreColumns ? keepColumns(joined, plan.columns) : joined;
 }
 
@@ -43,27 +58,40 @@ interface PartialJoinOrder {
   readonly make: () => LogicalPlan;
 }
 
+/** An input that may be joined next, and the positions of the group's conditions that its join would test. */
+interface JoinCandidate {
+  readonly next: number;
+  readonly all: bigint;
+  readonly between: readonly number[];
+  readonly isConnected: boolean;
+}
+
 interface JoinExtension {
+  readonly next: number;
   readonly all: bigint;
   readonly join: JoinStep;
   readonly cost: number;
+  readonly isConnected: boolean;
 }
 
 class JoinGroup {
   readonly inputs: JoinInput[] = [];
   hasMoreColumns = false;
   /** The conditions that reference fewer than two inputs, and so belong to no join. */
-  readonly left: readonly Expression[];
+  left: readonly Expression[] = [];
   readonly #expressions: Expression[] = [];
   readonly #filteringJoins: Join[] = [];
-  readonly #conditions: readonly JoinCondition[];
+  #conditions: readonly JoinCondition[] = [];
+  /** The positions of the conditions that read each input. */
+  #conditionsByInput: readonly number[][] = [];
   /** The row estimate for each set of inputs, which is independent of their order. */
   readonly #rowsByInputSet = new Map<bigint, number>();
   /** The per-row index lookup cost, by input and set of conditions. */
   readonly #lookupCosts = new Map<string, number>();
 
-  constructor(plan: Join) {
-    this.#flattenJoins(plan);
+  /** Takes the joins apart, and orders those inside their inputs. */
+  *collect(plan: Join): Steps<void> {
+    yield* this.#flattenJoins(plan);
     const places = new Map<number, bigint>();
     const addColumns = (columns: LogicalPlan['columns'], place: number): void => {
       for (const { uid } of columns) places.set(uid, 1n << BigInt(place));
@@ -72,12 +100,13 @@ class JoinGroup {
     const needsOf = (expressions: readonly Expression[]): bigint =>
       [...columnUidsOfAll(expressions)].reduce((needs, uid) => needs | (places.get(uid) ?? 0n), 0n);
     for (const { type, right, conditions } of this.#filteringJoins) {
-      const input = reorderJoins(right);
+      const input = yield* reorderJoinsInSteps(right);
+      yield;
       const keys = type === 'semi' ? this.#distinctOnJoinKeys(input, conditions) : undefined;
       if (keys !== undefined) {
         addColumns(keys.columns, this.inputs.length);
         this.inputs.push({ plan: keys, type: 'inner', conditions: [], needs: 0n });
-        this.#expressions.push(...conditions);
+        for (const condition of conditions) this.#expressions.push(condition);
         this.hasMoreColumns = true;
       } else {
         this.inputs.push({ plan: input, type, conditions, needs: needsOf(conditions) });
@@ -86,6 +115,12 @@ class JoinGroup {
     const conditions = this.#expressions.map((expression) => ({ expression, needs: needsOf([expression]) }));
     const isJoining = ({ needs }: JoinCondition): boolean => (needs & (needs - 1n)) !== 0n;
     this.#conditions = conditions.filter(isJoining);
+    this.#conditionsByInput = this.inputs.map(() => []);
+    for (const [at, { needs }] of this.#conditions.entries()) {
+      const digits = needs.toString(2);
+      for (let one = 0; one >= 0; one = digits.indexOf('1', one + 1))
+        this.#conditionsByInput[digits.length - 1 - one]?.push(at);
+    }
     this.left = conditions.filter((condition) => !isJoining(condition)).map(({ expression }) => expression);
   }
 
@@ -95,10 +130,11 @@ class JoinGroup {
    */
   #distinctOnJoinKeys(subquery: LogicalPlan, conditions: readonly Expression[]): LogicalPlan | undefined {
     if (hasOneRowPerKey(subquery, conditions)) return subquery;
-    for (const { plan: table, type } of this.inputs) {
+    for (const { plan: table, type } of this.inputs.slice(0, MAX_COMPARED_INPUTS)) {
+      if (type !== 'inner') continue;
       const { left: keys, others } = equiKeys(join('inner', subquery, table, conditions));
       // Values that are distinct in their own type may be equal after a cast, so the keys must be plain columns.
-      if (type !== 'inner' || others.length > 0 || keys.some(({ kind }) => kind !== 'column')) continue;
+      if (others.length > 0 || keys.some(({ kind }) => kind !== 'column')) continue;
       const uids = columnUidsOfAll(keys);
       const columns = subquery.columns.filter(({ uid }) => uids.has(uid));
       const distinct: LogicalPlan = { kind: 'distinct', child: keepColumns(subquery, columns), columns };
@@ -112,53 +148,69 @@ class JoinGroup {
     return undefined;
   }
 
-  #flattenJoins(plan: LogicalPlan): void {
+  *#flattenJoins(plan: LogicalPlan): Steps<void> {
     if (!isReorderable(plan)) {
-      this.inputs.push({ plan: reorderJoins(plan), type: 'inner', conditions: [], needs: 0n });
+      this.inputs.push({ plan: yield* reorderJoinsInSteps(plan), type: 'inner', conditions: [], needs: 0n });
       return;
     }
-    this.#flattenJoins(plan.left);
+    yield* this.#flattenJoins(plan.left);
     if (plan.type === 'inner') {
-      this.#flattenJoins(plan.right);
-      this.#expressions.push(...plan.conditions);
+      yield* this.#flattenJoins(plan.right);
+      for (const condition of plan.conditions) this.#expressions.push(condition);
     } else {
       this.#filteringJoins.push(plan);
     }
   }
 
-  columnarOrder(): LogicalPlan {
-    return orderColumnarJoins(this.inputs, this.#conditions);
+  columnarOrder(): Steps<LogicalPlan> {
+    return this.inputs.length > MAX_COMPARED_INPUTS
+      ? this.#greedyOrder()
+      : orderColumnarJoins(this.inputs, this.#conditions);
   }
 
-  rowStoreOrder(): LogicalPlan {
-    return this.inputs.length > MAX_EXHAUSTIVE_INPUTS ? this.#greedyOrder() : this.#exhaustiveOrder();
+  rowStoreOrder(): Steps<LogicalPlan> {
+    const isSmall = this.inputs.length <= MAX_EXHAUSTIVE_INPUTS;
+    return isSmall && (comparedJoins.get(JoinGroup) ?? 0) < MAX_EXHAUSTIVE_JOINS
+      ? this.#exhaustiveOrder()
+      : this.#greedyOrder();
   }
 
   /** Finds the cheapest order by dynamic programming over the sets of inputs. */
-  #exhaustiveOrder(): LogicalPlan {
+  *#exhaustiveOrder(): Steps<LogicalPlan> {
     const states = this.#initialOrders();
     const whole = (1n << BigInt(this.inputs.length)) - 1n;
+    let compared = 0;
     for (let joined = 1n; joined < whole; joined++) {
       const state = states.get(joined);
       if (state === undefined) continue;
-      for (const { all, join: step, cost } of this.#nextJoinSteps(state.make(), joined)) {
+      const left = state.make();
+      const extensions = this.#candidates(joined).map((candidate) => this.#extend(left, candidate));
+      for (const { all, join: step, cost } of preferConnected(extensions)) {
         const total = state.cost + cost;
         // The first order is always kept, so that there is a plan even if no cost is comparable.
         const known = states.get(all);
         if (known === undefined || total < known.cost) states.set(all, { cost: total, make: () => joinOf(step) });
       }
+      compared += extensions.length;
+      yield;
     }
+    comparedJoins.set(JoinGroup, (comparedJoins.get(JoinGroup) ?? 0) + compared);
     return (states.get(whole) as PartialJoinOrder).make();
   }
 
-  #greedyOrder(): LogicalPlan {
+  *#greedyOrder(): Steps<LogicalPlan> {
     const starts = [...this.#initialOrders()].sort(([, one], [, other]) => one.cost - other.cost);
     let [joined, { make }] = starts[0] as [bigint, PartialJoinOrder];
     let plan = make();
+    const rowsOf = (at: number): number => estimateRows(this.inputs[at]!.plan);
+    const bySize = this.inputs.length > MAX_COMPARED_INPUTS ? [...this.inputs.keys()].sort((one, other) => rowsOf(one) - rowsOf(other)) : undefined;
     for (let count = 1; count < this.inputs.length; count++) {
-      const next = cheapest(this.#nextJoinSteps(plan, joined))!;
+      const candidates = bySize === undefined ? preferConnected(this.#candidates(joined)) : this.#firstCandidates(joined, bySize);
+      const next = cheapest(candidates.map((candidate) => this.#extend(plan, candidate)))!;
       plan = joinOf(next.join);
       joined = next.all;
+      bySize?.splice(bySize.indexOf(next.next), 1);
+      yield;
     }
     return plan;
   }
@@ -171,28 +223,48 @@ class JoinGroup {
     return starts;
   }
 
-  /** Returns the possible next joins. Cross joins are considered only if no input is connected by a condition. */
-  #nextJoinSteps(left: LogicalPlan, joined: bigint): readonly JoinExtension[] {
-    const steps: JoinExtension[] = [];
-    for (let next = 0; next < this.inputs.length; next++) {
-      const bit = 1n << BigInt(next);
-      const { plan: right, type, conditions: own, needs } = this.inputs[next] as JoinInput;
-      if ((joined & bit) !== 0n || (needs & joined) !== needs) continue;
-      const all = joined | bit;
-      const between = this.#conditions.filter(
-        (other) => (other.needs & bit) !== 0n && (other.needs & all) === other.needs,
-      );
-      const conditions = type === 'inner' ? between.map(({ expression }) => expression) : own;
-      const step = { left, right, type, conditions };
-      const key = `${next} ${between.map((condition) => this.#conditions.indexOf(condition)).join()}`;
-      const rows = memoized(this.#rowsByInputSet, all, () => estimateRows(joinOf(step)));
-      const perLookup = memoized(this.#lookupCosts, key, () => lookupCost(joinOf(step), 1));
-      const cost = stepCost(step, rows, perLookup);
-      steps.push({ all, join: step, cost });
-    }
-    const connected = steps.filter((step) => step.join.conditions.length > 0);
-    return connected.length > 0 ? connected : steps;
+  #candidates(joined: bigint): readonly JoinCandidate[] {
+    return flatMap([...this.inputs.keys()], (next) => this.#candidate(joined, next) ?? []);
   }
+
+  /** Returns the first few of `inputs` that may be joined next. */
+  #firstCandidates(joined: bigint, inputs: readonly number[]): readonly JoinCandidate[] {
+    const connected: JoinCandidate[] = [];
+    const others: JoinCandidate[] = [];
+    for (const next of inputs) {
+      const candidate = this.#candidate(joined, next);
+      if (candidate !== undefined) (candidate.isConnected ? connected : others).push(candidate);
+      const found = this.#conditions.length + this.#filteringJoins.length === 0 ? others : connected;
+      if (found.length === CANDIDATES_IN_LARGE_GROUPS) break;
+    }
+    return connected.length > 0 ? connected : others.slice(0, CANDIDATES_IN_LARGE_GROUPS);
+  }
+
+  #candidate(joined: bigint, next: number): JoinCandidate | undefined {
+    const { type, conditions, needs } = this.inputs[next] as JoinInput;
+    const all = joined | (1n << BigInt(next));
+    if (all === joined || (needs & joined) !== needs) return undefined;
+    const between = this.#conditionsByInput[next]!.filter((at) => (this.#conditions[at]!.needs | all) === all);
+    return { next, all, between, isConnected: (type === 'inner' ? between : conditions).length > 0 };
+  }
+
+  #extend(left: LogicalPlan, { next, all, between, isConnected }: JoinCandidate): JoinExtension {
+    const { plan: right, type, conditions: own } = this.inputs[next] as JoinInput;
+    const conditions = type === 'inner' ? between.map((at) => this.#conditions[at]!.expression) : own;
+    const step = { left, right, type, conditions };
+    // The columns of an inner join do not matter for its estimate, and listing them would take longer than that.
+    const estimate = (): number =>
+      estimateRows(type === 'inner' ? { kind: 'join', ...step, columns: [], straight: false } : joinOf(step));
+    const rows = memoized(this.#rowsByInputSet, all, estimate);
+    const perLookup = memoized(this.#lookupCosts, `${next} ${between.join()}`, () => lookupCost(joinOf(step), 1));
+    return { next, all, join: step, cost: stepCost(step, rows, perLookup), isConnected };
+  }
+}
+
+/** Cross joins are considered only if no input is connected by a condition. */
+function preferConnected<T extends { readonly isConnected: boolean }>(joins: readonly T[]): readonly T[] {
+  const connected = joins.filter(({ isConnected }) => isConnected);
+  return connected.length > 0 ? connected : joins;
 }
 
 function joinOf({ type, left, right, conditions }: JoinStep): Join {

@@ -3,6 +3,7 @@
  * index scan may then read them.
  */
 
+import { positionOf } from '../../plan/column-positions.ts';
 import type { Expression } from '../../../../engine/index.ts';
 import { columnOf, isVolatile } from '../../plan/expressions.ts';
 import type { AggregateCall, DataSource, LogicalPlan, LooseScanGroups } from '../../plan/logical-plan.ts';
@@ -53,5 +54,5 @@ function tableColumnOffset(plan: LogicalPlan, expression: Expression | undefined
   if (expression?.kind !== 'column') return undefined;
   if (plan.kind === 'data-source') return offsetOf(plan, expression.index);
   if (plan.kind !== 'projection' || plan.expressions.some(isVolatile)) return undefined;
-  return tableColumnOffset(plan.child, plan.expressions[plan.columns.findIndex(({ uid }) => uid === expression.index)]);
+  return tableColumnOffset(plan.child, plan.expressions[positionOf(plan.columns, expression.index)]);
 }

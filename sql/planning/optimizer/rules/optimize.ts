@@ -1,5 +1,6 @@
 /** Runs the logical optimizer rules in order. Each takes a whole plan and returns an equivalent one. */
 
+import type { Steps } from '../../../../base/index.ts';
 import { columnOf, hasSameUids } from '../../plan/expressions.ts';
 import type { LogicalPlan } from '../../plan/logical-plan.ts';
 import type { LogicalRule } from '../../plan/optimizer-rules.ts';
@@ -12,7 +13,7 @@ import { decorrelate } from './decorrelate.ts';
 import { aggregateEagerly } from './eager-aggregation.ts';
 import { evaluateBeforeJoins } from './early-evaluation.ts';
 import { inlineSharedCtes } from './inline-shared-ctes.ts';
-import { reorderJoins } from './join-reorder.ts';
+import { reorderJoinsInSteps } from './join-reorder.ts';
 import { delaySubqueries } from './late-subqueries.ts';
 import { markLooseScanGroups } from './needed-groups.ts';
 import { pushDownPredicates } from './predicate-pushdown.ts';
@@ -23,7 +24,10 @@ import { unnestSubqueries } from './unnest-subqueries.ts';
 /** Receives the plan after each rule. */
 export type RuleTrace = (rule: string, plan: LogicalPlan) => void;
 
-const RULES: Readonly<Record<LogicalRule, (plan: LogicalPlan, context: OptimizerContext) => LogicalPlan>> = {
+/** A rule that searches takes several steps. Any other is one pass over the plan. */
+type Rule = (plan: LogicalPlan, context: OptimizerContext) => LogicalPlan | Steps<LogicalPlan>;
+
+const RULES: Readonly<Record<LogicalRule, Rule>> = {
   late_subqueries: delaySubqueries,
   inline_shared_ctes: inlineSharedCtes,
   unnest_scalar_subqueries: unnestSubqueries,
@@ -33,7 +37,7 @@ const RULES: Readonly<Record<LogicalRule, (plan: LogicalPlan, context: Optimizer
   inline_ctes: inlineCtes,
   decorrelate,
   predicate_pushdown: pushDownPredicates,
-  join_reorder: reorderJoins,
+  join_reorder: reorderJoinsInSteps,
   shared_cte_filters: filterSharedCtes,
   eager_aggregation: aggregateEagerly,
   column_pruning: pruneColumns,
@@ -84,37 +88,42 @@ const MAIN_RULES: readonly RuleStep[] = [
   ['loose_index_scan', hasGroups],
 ];
 
-function applyRules(
+function* applyRules(
   rules: readonly RuleStep[],
   plan: LogicalPlan,
   context: OptimizerContext,
   { trace, kinds }: RuleOptions = {},
-): LogicalPlan {
+): Steps<LogicalPlan> {
   const { disabled, verifies } = context.ruleSettings;
   let current = plan;
   for (const [rule, mayApply] of rules) {
     if ((kinds !== undefined && mayApply?.(kinds) === false) || disabled.includes(rule)) continue;
-    const next = RULES[rule](current, context);
+    const applied = RULES[rule](current, context);
+    const next = 'kind' in applied ? applied : yield* applied;
     if (verifies && next !== current) verifyRewrite(rule, current, next);
     trace?.(rule, next);
     current = next;
+    yield;
   }
   return current;
 }
 
 /** Runs the rules that come before `optimize`, on a statement's plan and on all its common table expressions. */
-export function rewriteSubqueries(plan: LogicalPlan, context: OptimizerContext, options: RuleOptions): LogicalPlan {
-  if (options.kinds !== undefined && !hasSubqueries(options.kinds)) return plan;
+export function* rewriteSubqueries(
+  plan: LogicalPlan,
+  context: OptimizerContext,
+  options: RuleOptions,
+): Steps<LogicalPlan> {
   for (const definition of ctesOf(plan)) {
     const { plan: query } = definition;
     if (query !== undefined && !hasSideEffects(query))
-      definition.plan = applyRules([['inline_shared_ctes']], query, context);
+      definition.plan = yield* applyRules([['inline_shared_ctes']], query, context);
   }
-  return applyRules(SUBQUERY_RULES, plan, context, options);
+  return yield* applyRules(SUBQUERY_RULES, plan, context, options);
 }
 
-export function optimize(plan: LogicalPlan, context: OptimizerContext, options?: RuleOptions): LogicalPlan {
-  const optimized = applyRules(MAIN_RULES, plan, context, options);
+export function* optimize(plan: LogicalPlan, context: OptimizerContext, options?: RuleOptions): Steps<LogicalPlan> {
+  const optimized = yield* applyRules(MAIN_RULES, plan, context, options);
   return hasSameUids(plan.columns, optimized.columns) ? optimized : keepColumns(optimized, plan.columns);
 }
 

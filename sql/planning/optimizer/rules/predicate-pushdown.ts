@@ -6,11 +6,13 @@
 import { flatMap } from '../../../../base/index.ts';
 import { type Expression, operandsOf } from '../../../../engine/index.ts';
 import { nodeCount } from '../../plan/expansion-limit.ts';
+import { ExpressionIndex } from '../../plan/expression-index.ts';
 import {
   argumentsOf,
   columnOf,
   combineConditions,
   conjuncts,
+  forEachColumn,
   isExecutionConstant,
   isNotNull,
   isVolatile,
@@ -59,9 +61,8 @@ function readsOnlySide(own: ReadonlySet<number>, other: ReadonlySet<number>): Co
 
 function pushConditions(plan: LogicalPlan, conditions: readonly Expression[]): LogicalPlan {
   if (conditions.length === 0 && plan.kind === 'data-source') return plan;
-  const constant = conditions.filter((condition) => mayRejectAll(condition, plan));
+  const [constant, others] = partitionItems(conditions, (condition) => mayRejectAll(condition, plan));
   if (constant.length === 0) return pushIntoNode(plan, conditions);
-  const others = conditions.filter((condition) => !constant.includes(condition));
   return pinnedSelect(pushIntoNode(plan, others), constant);
 }
 
@@ -104,14 +105,23 @@ export function factorCommonConjuncts(condition: Expression): readonly Expressio
   if (condition.kind !== 'call' || condition.name !== 'or') return conjuncts(condition);
   const branches = operandsOf('or', condition).map((branch) => conjuncts(branch));
   const [first = [], ...others] = branches;
-  const has = (parts: readonly Expression[], part: Expression): boolean =>
-    parts.some((candidate) => sameTypedExpression(candidate, part));
-  const common = first.filter((part) => others.every((branch) => has(branch, part)));
+  let common = first;
+  for (const branch of others) if (common.length > 0) common = common.filter(isAmong(branch));
   if (common.length === 0 || isVolatile(condition)) return [condition];
-  const rests = branches.map((branch) => branch.filter((part) => !has(common, part)));
+  const isCommon = isAmong(common);
+  const rests = branches.map((branch) => branch.filter((part) => !isCommon(part)));
   if (rests.some((rest) => rest.length === 0)) return common;
   const alternatives = rests.map((rest) => combineConditions('and', rest));
   return [...common, combineConditions('or', alternatives)];
+}
+
+const MAX_SCANNED_PARTS = 16;
+
+function isAmong(parts: readonly Expression[]): ConditionTest {
+  if (parts.length <= MAX_SCANNED_PARTS)
+    return (part) => parts.some((candidate) => sameTypedExpression(candidate, part));
+  const index = ExpressionIndex.of(parts, (part) => part);
+  return (part) => index.find([part], (candidate) => sameTypedExpression(candidate, part)) !== undefined;
 }
 
 function partitionItems<T>(items: readonly T[], test: (item: T) => boolean): readonly [readonly T[], readonly T[]] {
@@ -121,10 +131,14 @@ function partitionItems<T>(items: readonly T[], test: (item: T) => boolean): rea
 }
 
 /** The maximum growth of a condition in one substitution. Pushing it below `a + a AS a` doubles its size. */
-const MAX_ADDED_EXPRESSION_NODES = 8192;
+const MAX_ADDED_EXPRESSION_NODES = 2048;
 
 function isSmallAfterSubstitution(condition: Expression, byUid: ReadonlyMap<number, Expression>): boolean {
-  return nodeCount(substituteColumns(condition, byUid)) <= nodeCount(condition) + MAX_ADDED_EXPRESSION_NODES;
+  let added = 0;
+  forEachColumn(condition, (column) => {
+    added += nodeCount(byUid.get(column.index) ?? column) - 1;
+  });
+  return added <= MAX_ADDED_EXPRESSION_NODES;
 }
 
 function pushThroughProjection(plan: Projection, conditions: readonly Expression[]): LogicalPlan {

@@ -13,8 +13,8 @@ import {
 } from '../../../../engine/index.ts';
 import type * as ast from '../../../../parser/index.ts';
 import { nodesOfKind, plainColumn, treeNodes } from '../../../../parser/index.ts';
-import { findNamed } from '../../../execution/ddl/ddl-context.ts';
 import type { CatalogSnapshot } from '../../../schema/catalog/catalog-snapshot.ts';
+import { findNamed } from '../../../schema/find-named.ts';
 import { JoinedChanges } from './joined-changes.ts';
 import {
   baseTables,

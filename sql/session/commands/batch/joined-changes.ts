@@ -6,7 +6,7 @@
 import type { ColumnInfo } from '../../../../engine/index.ts';
 import type * as ast from '../../../../parser/index.ts';
 import { nodesOfKind } from '../../../../parser/index.ts';
-import { findNamed } from '../../../execution/ddl/ddl-context.ts';
+import { findNamed } from '../../../schema/find-named.ts';
 import { baseTables, hasColumn, type JoinedTable } from './joined-tables.ts';
 
 export interface JoinedStatement extends Pick<ast.Select, 'from' | 'where'> {

@@ -4,9 +4,9 @@ import { type ColumnInfo, isClusteredKey, type TableInfo } from '../../../../eng
 import type * as ast from '../../../../parser/index.ts';
 import { treeNodes } from '../../../../parser/index.ts';
 import { columnNamesIn } from '../../../execution/ddl/column-dependents.ts';
-import { findNamed } from '../../../execution/ddl/ddl-context.ts';
 import { parsedProgram } from '../../../planning/binder/parsed-program.ts';
 import type { CatalogSnapshot } from '../../../schema/catalog/catalog-snapshot.ts';
+import { findNamed } from '../../../schema/find-named.ts';
 
 export const ROW_ID = '_tidb_rowid';
 
