@@ -340,7 +340,7 @@ const security = z
     ),
     'ca-path': mutualTlsKey(
       path.default(''),
-      'Your own CA certificate (PEM) for mutual TLS between the processes of a cluster. Set all three keys or none. A single server ignores them.',
+      'Your own CA certificate (PEM) for mutual TLS between the processes of a cluster. Set all three keys or none. A single server ignores the keys, and refuses the flags.',
     ),
     'cert-path': mutualTlsKey(path.default(''), 'The certificate (PEM) of this process for mutual TLS.'),
     'key-path': mutualTlsKey(path.default(''), 'The private key (PEM) of this process for mutual TLS.'),

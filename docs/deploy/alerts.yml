@@ -17,7 +17,7 @@ groups:
         labels: { severity: page }
         annotations:
           summary: PD has no leader, so no transaction can start
-          remedy: A majority of the PD members must be running and connected. If their data is lost, rebuild PD from the stores (docs/operate/placement-drivers.md).
+          remedy: A majority of the PD members must be running and connected. If their data is lost, rebuild PD from the stores (docs/operate/lost-majority.md).
 
       - alert: ShoalDriverQuorumAtRisk
         expr: |
@@ -27,7 +27,7 @@ groups:
         labels: { severity: page }
         annotations:
           summary: Only {{ $value }} PD members are up, and losing one more stops the cluster
-          remedy: Start the missing member, or remove it and add a new one (docs/operate/placement-drivers.md).
+          remedy: Start the missing member, or remove it and add a new one (docs/operate/operation.md#pd-members).
 
       - alert: ShoalPdDiskTrouble
         expr: shoal_pd_disk_full + shoal_pd_disk_slow > 0

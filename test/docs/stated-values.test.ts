@@ -101,10 +101,7 @@ test('the defaults of configuration keys in the manual are those of the code', (
     'start/install': [`${defaultOf('server.host')}:${defaultOf('server.sql-port')},`],
     'integrate/arrow': [`${defaultOf('flight.host')}:${defaultOf('flight.port')}`],
     'integrate/http': [`after ${defaultOf('http.session-timeout-s')} idle seconds`],
-    'operate/clocks': [
-      `${Number(defaultOf('raft.stall-grace-ms')) / 1000} seconds by default`,
-      `${defaultOf('pd.clock-slew-percent')}% slower`,
-    ],
+    'operate/clocks': [`${defaultOf('pd.clock-slew-percent')}% slower`],
     'operate/load-balancers': [
       `\`drain-s\` seconds (${defaultOf('server.drain-s')} by default)`,
       `graceful-wait-s\` seconds (${defaultOf('server.graceful-wait-s')} by default)`,
@@ -114,7 +111,10 @@ test('the defaults of configuration keys in the manual are those of the code', (
       ...roles.map((role) => `\`shoal ${role}\` | ${defaultOf(`${role}.status-port`)} |`),
       `\`${defaultOf('log.level')}\` by default`,
     ],
-    'operate/operation': [`(${Number(defaultOf('pd.max-store-down-s')) / 60} minutes by default)`],
+    'operate/operation': [
+      `${Number(defaultOf('raft.stall-grace-ms')) / 1000} seconds by default`,
+      `(${Number(defaultOf('pd.max-store-down-s')) / 60} minutes by default)`,
+    ],
     'operate/security': [
       `MySQL | ${defaultOf('server.sql-port')} |`,
       `| ${defaultOf('http.port')}, off by default`,

@@ -120,7 +120,7 @@ export class LeaderPrewrites {
         ? { kind: 'one-pc', commitTs: result.commitTs }
         : { kind: 'prewritten', minCommitTs: result.minCommitTs };
     const isGuarded = result.kind === 'one-pc' && result.guard !== undefined;
-    // Locks stay if the outcome is unknown, but guards never do. A lock of an earlier flush is restored unless its key
+    // Locks stay if the outcome is unknown, but guards never do. A replaced lock is restored unless its key
     // has moved to another region.
     const undo = (isUndetermined: boolean): void => {
       this.#largePrewriteCleanups.get(result.changes)?.();

@@ -40,7 +40,7 @@ export class WriteQuota {
   }
 }
 
-/** Returns the approximate memory size of the mutations of a prewrite, flush or ingestion. */
+/** Returns the approximate memory size of the mutations of a prewrite or ingestion. */
 export function sizeOfMutations({ mutations }: { readonly mutations: readonly KeyedValue[] }): number {
   let bytes = 0;
   for (const { key, value } of mutations) bytes += key.length + (value?.byteLength ?? 0);

@@ -1,4 +1,4 @@
-# Three PD members, of which two must be up. Do not scale this set; add members as docs/operate/placement-drivers.md describes.
+# Three PD members, of which two must be up. Do not scale this set; add members as docs/operate/operation.md describes.
 apiVersion: v1
 kind: Service
 metadata:

@@ -4,7 +4,7 @@
  *
  * 1. Another transaction has a lock: 'key-is-locked', or 'pessimistic-lock-not-found' if this one should have held the lock.
  * 2. This transaction has a pessimistic lock: it becomes a prewrite lock, without a check for conflicts.
- * 3. This transaction has a prewrite lock: the request is a duplicate and changes nothing, unless it is a later flush.
+ * 3. This transaction has a prewrite lock: the request is a duplicate and changes nothing.
  * 4. The pessimistic lock is lost: the prewrite fails. Without `requiresLocks`, it succeeds if nothing happened on the key
  *    since start_ts, which TiKV calls amending the lock.
  * 5. There is no lock: the key is checked for write conflicts and, for an insert, for an existing value.
