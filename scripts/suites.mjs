@@ -18,6 +18,7 @@ import { join, resolve } from 'node:path';
 const npmRun = (script, ...args) => ['npm', 'run', '--silent', script, '--', ...args];
 const unitTests = (...args) => ['node', 'scripts/run-tests.mjs', ...args];
 const ecosystem = (...args) => ({ command: npmRun('test:ecosystem', ...args), installs: true });
+const onOldestNode = (...command) => ['node', 'dist/test/support/with-oldest-node.js', ...command];
 const except = (words) => words.map((word) => `--except=${word}`);
 
 const ALONE = { alone: true };
@@ -94,6 +95,7 @@ export const CI = [
   { name: 'unit', command: ['npm', 'test'], minutes: 5, alone: true, testsManual: true },
   script('check', 1.5, 'check', { alone: true, isSingleTest: true, testsManual: true }),
   script('audit', 0.5, 'audit', { isSingleTest: true }),
+  { name: 'unit-oldest-node', command: onOldestNode('npm', 'test'), minutes: 3, alone: true },
   files('first-steps', 1, [SLOW_IN_CI.firstSteps], { alone: true, installs: true, testsManual: true }),
   script('upgrade', 4.5, 'test:upgrade', ALONE),
   script('chaos-nodes', 2.5, 'test:chaos --nodes --rounds 6 --seed 1', ALONE),
@@ -129,6 +131,11 @@ export const CI = [
   script('fuzz-cache', 1, 'fuzz cache --statements 3000 --seed 1'),
   script('equivalence', 2, 'fuzz equivalence --statements 2500 --seed 2'),
   script('chaos', 2, 'test:chaos --rounds 15 --seed 20'),
+  {
+    name: 'chaos-oldest-node',
+    command: onOldestNode(...npmRun('test:chaos', '--rounds', '4', '--seed', '3')),
+    minutes: 1,
+  },
   ...Object.entries(CORPUS_STEPS_IN_CI).map(([mode, step]) =>
     files(`corpus-${mode}-sample`, 1, ['sql/cases'], { env: { ...CORPUS_MODES[mode], ...sample(step) } }),
   ),

@@ -50,10 +50,6 @@ jobs:
       fail-fast: false
       matrix:
         os: [ubuntu-24.04, ubuntu-24.04-arm, macos-15, windows-2025]
-        node: ['26']
-        include:
-          # The oldest supported version.
-          - { os: ubuntu-24.04, node: '20.19' }
     runs-on: ${{ matrix.os }}
     timeout-minutes: 15
     steps:
@@ -62,6 +58,6 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v4
         with:
-          node-version: ${{ matrix.node }}
+          node-version: 26
           cache: npm
       - run: npm test
