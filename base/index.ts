@@ -183,7 +183,7 @@ export { heapBytesFor, memoryShares } from './memory/memory-shares.ts';
 export { Metrics, type MetricValue } from './metrics.ts';
 export { readableLine } from './readable-log.ts';
 export { ResourceStack, withResource } from './resource-stack.ts';
-export { type RetiredProcess, refuseRetiredProcesses, whyRetired } from './retired-processes.ts';
+export { refuseRetiredProcesses, whyRetired } from './retired-processes.ts';
 export { retry } from './retry.ts';
 export { BatchSizer } from './scheduler/batch-sizer.ts';
 export { SchedulingGroup } from './scheduler/fair-queue.ts';

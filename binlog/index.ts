@@ -16,7 +16,7 @@ export {
   MAGIC,
   ROWS_FLAG,
 } from './format/event-types.ts';
-export { gtid, previousGtids, type QueryEvent, query, rotate, xid } from './format/events.ts';
+export { gtid, previousGtids, query, rotate, xid } from './format/events.ts';
 export { assignEventPositions, writeEventChecksum } from './format/place-events.ts';
 export { beginRows, rowImageColumnsOf, writeImage } from './format/rows-event.ts';
 export { readRows, tableNumberOf } from './format/rows-reader.ts';

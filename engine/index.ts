@@ -14,7 +14,6 @@ export {
   systemCollation,
   UNICODE_CHARSETS,
 } from './charset/collations.ts';
-export { hasPinyinOrder } from './charset/pinyin-order.ts';
 export { resultDecoderOf } from './charset/result-text.ts';
 export { replaceUnmappedCodes } from './charset/unmapped-codes.ts';
 export { escapeUnprintableBytes, formatBytesForError, validPrefixBytes } from './charset/valid-prefix.ts';

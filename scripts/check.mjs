@@ -1,4 +1,4 @@
-/** `npm run check`: format and lint (Biome), promise rules (oxlint), structure (tidy) and the generated files. */
+/** `npm run check`: format and lint (Biome), promise rules (oxlint), structure (tidy), unused code (knip) and the generated files. */
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 
@@ -9,6 +9,7 @@ const steps = [
   ['biome', process.execPath, [bin('@biomejs/biome/bin/biome'), 'check', '--max-diagnostics=50', '.']],
   ['oxlint', process.execPath, [bin('oxlint/bin/oxlint'), '--type-aware', '--quiet']],
   ['tidy', process.execPath, [join(root, 'scripts', 'tidy.mjs')]],
+  ['knip', process.execPath, [bin('knip/bin/knip.js'), '--no-progress']],
   ['kernels', process.execPath, [join(root, 'scripts', 'kernels.mjs'), '--check']],
   ['docs', process.execPath, [join(root, 'scripts', 'docs.mjs'), '--check']],
 ];

@@ -154,6 +154,7 @@ const NOT_SHIPPED = [
   '@planetscale/database',
   '@xterm/headless',
   'fast-check',
+  'knip',
   'node-sql-parser',
   'oxlint',
   'oxlint-tsgolint',

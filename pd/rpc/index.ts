@@ -6,7 +6,7 @@ export { movedMembers, readMemberMoves, writeMemberMoves } from '../replica/memb
 export { verifyMemberDirectory } from '../replica/open-member.ts';
 export { rebuildStateFromStores } from '../replica/rebuild.ts';
 export { ReplicatedPd, type ReplicatedPdOptions } from '../replica/replicated-pd.ts';
-export { readSurvivorState, rebuildWithRecovery, type SurvivorState } from '../replica/survivor-state.ts';
+export { readSurvivorState, rebuildWithRecovery } from '../replica/survivor-state.ts';
 export { fetchRebuildReports } from './ask-stores.ts';
 export { GrpcPdClient, type GrpcPdClientOptions } from './grpc-pd-client.ts';
 export { addMember, addressOfMember, isKnownMember, joinGroup, membersAt, removeMember } from './join-group.ts';

@@ -1,7 +1,7 @@
 /** Generates random expressions over the columns in scope. */
 
 import type { Choices } from './choices.ts';
-import { clause, type Kind, list, type Piece, piece } from './piece.ts';
+import { type Kind, list, type Piece, piece } from './piece.ts';
 import { FULL_VOCABULARY, TEMPLATES, UNITS, type Vocabulary } from './templates.ts';
 
 export type ValueKind = keyof typeof TEMPLATES;
@@ -162,5 +162,3 @@ export class Expressions implements ExpressionSource {
 export function several(choices: Choices, most: number, make: (i: number) => Piece): Piece {
   return list(choices.some(choices.between(1, most), make));
 }
-
-export { clause };

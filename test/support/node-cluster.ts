@@ -1,9 +1,8 @@
 /** Starts a cluster of equal nodes as a user would: the first with `--addr`, and the others with `--join` too. */
 
-import { type ClusterProcesses, LOOPBACK, type NodeProcess, startCluster } from './cluster-process.ts';
+import { type ClusterProcesses, LOOPBACK, startCluster } from './cluster-process.ts';
 import type { RoleOptions } from './role-process.ts';
 
-export type { NodeProcess };
 export type NodeCluster = ClusterProcesses;
 
 /** They use mutual TLS by default. `stop` kills the nodes, unless it is given another signal. */

@@ -48,7 +48,7 @@ import {
 import { compileWideNumberCall } from './wide/wide-calls.ts';
 import { WideNumberList } from './wide/wide-pool.ts';
 
-export { type Columns, type CompiledTerm, domainOf, isNull, NULL_TERM } from './terms/term-code.ts';
+export { type Columns, type CompiledTerm, isNull, NULL_TERM } from './terms/term-code.ts';
 
 /** An integer function whose type is at most this long has results that further arithmetic can rely on to be small. */
 const MAX_SMALL_INTEGER_DIGITS = 11;
