@@ -146,7 +146,7 @@ export class BackupService implements Backups {
   backUp(options: BackupOptions): Promise<BackupRecord> {
     return this.#runJob('backup', options, async (target, job) => {
       const { env, storage } = this.#options;
-      const compressionLevel = await this.#compressionLevelOf(options);
+      const compressionLevel = options.compressionLevel ?? COMPRESSION_LEVEL;
       const task = await readLogBackupTask(storage);
       await createMarker(target, env.random, task?.target === target.url ? task.targetId : undefined);
       await this.#claim(target, options);
@@ -214,14 +214,6 @@ export class BackupService implements Backups {
     const history = await readHistory(await openTarget(env, url, keyFile));
     const [oldest] = wholeBackupsOf(historyOf(history, await serverUuid(storage, env.random)));
     return oldest !== undefined && oldest.timeMs < physicalMsOf(await storage.currentTs()) - ageMs;
-  }
-
-  async #compressionLevelOf({ compressionLevel }: BackupOptions): Promise<number> {
-    if (await this.#context.sql.catalog.features.isActive('managed-backups'))
-      return compressionLevel ?? COMPRESSION_LEVEL;
-    if ((compressionLevel ?? 0) > 0)
-      throw new BackupError('backups cannot be compressed before the upgrade is finished');
-    return 0;
   }
 
   async purge({

@@ -23,7 +23,7 @@ const CHUNK_NAME = /^(\d{16})_(\d{16})$/;
 
 export interface ChunkStore extends Pick<BackupTarget, 'url' | 'list' | 'get' | 'put' | 'removeFiles'> {
   folderOf(name: string): string;
-  /** Opens the start of a file that `BackupTarget.extend` wrote. */
+  /** Opens the start of a file that a version before 0.19.0 began. */
   openExtended(name: string): Promise<TargetReader | undefined>;
 }
 

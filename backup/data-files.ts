@@ -17,15 +17,7 @@ import { allTables, ScanProgress, selectObjectsByName } from '../sql/index.ts';
 import { PACKED_PAIRS, type Snapshot } from '../tikv-lite/index.ts';
 import { BlockReader, BlockWriter } from './block-file.ts';
 import { type FileIndex, readBaseBackupBlocks, readIndex, writeIndex } from './block-index.ts';
-import {
-  type BackupDataFile,
-  type BackupPlan,
-  COMPRESSED_FORMAT,
-  encodeRecord,
-  folderOf,
-  type PlannedRange,
-  planName,
-} from './layout.ts';
+import { type BackupDataFile, type BackupPlan, encodeRecord, folderOf, type PlannedRange, planName } from './layout.ts';
 import { dataFileName, rangeOf, rangesWithin } from './plan.ts';
 import type { BackupJob } from './take-backup.ts';
 import { ignoreBackupError } from './target.ts';
@@ -145,13 +137,7 @@ export class DataFiles {
       },
     };
     try {
-      // A resumed backup keeps the format of its plan.
-      const file = new BlockWriter(
-        counted,
-        name,
-        baseBlocks,
-        this.#plan.format >= COMPRESSED_FORMAT ? compressionLevel : 0,
-      );
+      const file = new BlockWriter(counted, name, baseBlocks, compressionLevel);
       let next: Key | undefined;
       for (const part of rangesWithin(rangeOf(range), this.#contents)) next ??= await this.#writeKeyRange(file, part);
       const rest = next === undefined ? undefined : await this.#splitPlannedRange(range, next);

@@ -180,10 +180,6 @@ export class DirectoryTarget implements BackupTarget {
   }
 
   append(name: string, at: number, bytes: readonly Uint8Array[]): Promise<void> {
-    return this.extend(name, at, bytes);
-  }
-
-  extend(name: string, at: number, bytes: readonly Uint8Array[]): Promise<void> {
     return this.#withBackupErrors(async () => {
       const file = await this.#disk.open(await this.#makeFolderOf(name), { create: true });
       await withResource(file, () => file.writeDurably(at, bytes));

@@ -29,12 +29,11 @@ interface EncryptedMarker extends BackupMarkerFile {
   readonly keyCheck: string;
 }
 
-/** The state of an appendable file. */
+/** An appendable file in the form of versions before 0.19.0, which has a file for each segment. */
 interface AppendableFile {
   readonly name: string;
   /** The length of each segment. All but the last one are full. */
-  readonly lengths: number[];
-  lastWritten?: { readonly index: number; readonly contents: Buffer };
+  readonly lengths: readonly number[];
 }
 
 const segmentPositionLabel = (index: number, isLast: boolean): string => `${index}${isLast ? ' last' : ''}`;
@@ -67,8 +66,6 @@ export class EncryptedTarget implements BackupTarget {
   readonly #underlyingTarget: BackupTarget;
   readonly #key: BackupKey;
   readonly #chunkedFiles: ChunkedFiles;
-  /** The file that was extended last. */
-  #appendableFile: AppendableFile | undefined;
 
   constructor(stored: BackupTarget, key: BackupKey) {
     this.url = stored.url;
@@ -185,37 +182,6 @@ export class EncryptedTarget implements BackupTarget {
     return this.#chunkedFiles.append(name, at, bytes);
   }
 
-  /**
-   * Replaces whole segments, because a torn write inside one would destroy bytes that were already durable. A segment's
-   * length is part of its name, so an uploader that has lost its lease cannot replace a longer one.
-   */
-  async extend(name: string, at: number, parts: readonly Uint8Array[]): Promise<void> {
-    const known =
-      this.#appendableFile?.name === name && at <= sizeOf(this.#appendableFile) ? this.#appendableFile : undefined;
-    // If this write fails, the segments must be listed again.
-    this.#appendableFile = undefined;
-    const file = known ?? (await this.#findAppendableFile(name));
-    if (at > sizeOf(file)) throw new BackupError(`${this.url}: a part of ${name} is missing: start a new backup`);
-    const cipher = this.#key.cipherFor(name);
-    const bytes = Buffer.concat(parts);
-    for (let done = 0; done < bytes.length;) {
-      const [index, offset] = [Math.floor((at + done) / SEGMENT_BYTES), (at + done) % SEGMENT_BYTES];
-      const part = bytes.subarray(done, done + SEGMENT_BYTES - offset);
-      const old = file.lastWritten?.index === index ? file.lastWritten.contents : await this.#readSegment(file, index);
-      const contents = Buffer.concat([old.subarray(0, offset), part, old.subarray(offset + part.length)]);
-      await this.#underlyingTarget.put(
-        segmentName(name, index, contents.length),
-        cipher.encrypt(String(index), contents),
-      );
-      if (old.length > 0 && old.length < contents.length)
-        await this.#underlyingTarget.remove(segmentName(name, index, old.length));
-      file.lengths[index] = contents.length;
-      file.lastWritten = { index, contents };
-      done += part.length;
-    }
-    this.#appendableFile = file;
-  }
-
   /** Finds the longest version of each segment, up to the first gap. */
   async #findAppendableFile(name: string): Promise<AppendableFile> {
     const longest = new Map<number, number>();
@@ -253,7 +219,6 @@ export class EncryptedTarget implements BackupTarget {
   }
 
   async remove(name: string): Promise<void> {
-    this.#appendableFile = undefined;
     await this.#underlyingTarget.remove(name);
     await this.#underlyingTarget.remove(`${name}${SEGMENTS_SUFFIX}`);
   }

@@ -10,23 +10,12 @@ import { type Random, randomHex } from '../base/index.ts';
 import type { Scope } from './scope.ts';
 import { BackupError, type BackupTarget, ignoreBackupError, UnreadableFileError } from './target.ts';
 
-/** The format version of all files in a target. */
+/** The format version of all files in a target that have none of the others. */
 export const FORMAT = 1;
 /** The format version in the marker file of an encrypted target. Its other files have FORMAT once decrypted. */
 export const ENCRYPTED_FORMAT = 2;
-/** The format version of the plan and the manifest of a partial backup, which earlier versions must not restore. */
-export const PARTIAL_BACKUP_FORMAT = 3;
-/**
- * The format version of the plan and the manifest of a whole or partial backup with global indexes or vectors, which
- * versions before 0.13.0 would misread.
- */
-export const EXTENDED_SCHEMA_FORMAT = 4;
-/** The same for a backup with range partitions on PAD SPACE strings, which versions before 0.15.0 would misread. */
-export const PADDED_BOUNDS_FORMAT = 5;
-/** The same for any backup with compressed blocks or leftover index entries, which versions before 0.17.0 would misread. */
-export const COMPRESSED_FORMAT = 6;
-/** The same for a backup with string keys of format 2, which versions before 0.19.0 would misread. It may be compressed. */
-export const COLLATION_KEYS_FORMAT = 7;
+/** The format version of the plan and the manifest of a snapshot backup. */
+export const SNAPSHOT_FORMAT = 7;
 /** The format version of the records of a binlog backup that lists its gaps, and whose chunks are written once. */
 export const CHAINED_LOG_FORMAT = 8;
 export const BINLOG_FOLDER = 'log';
@@ -34,16 +23,13 @@ export const MARKER_FILE = 'shoal-backup.json';
 const FULL_BACKUPS_FOLDER = 'copies';
 /** The folder of incremental backups. */
 const INCREMENTAL_BACKUPS_FOLDER = 'increments';
-/** The folder of partial backups, both full and incremental. Versions before 0.6.0 do not look into it. */
+/** The folder of partial backups, both full and incremental. */
 const PARTIAL_BACKUPS_FOLDER = 'partial';
-const LATER_FORMATS = [
-  PARTIAL_BACKUP_FORMAT,
-  EXTENDED_SCHEMA_FORMAT,
-  PADDED_BOUNDS_FORMAT,
-  COMPRESSED_FORMAT,
-  COLLATION_KEYS_FORMAT,
-  CHAINED_LOG_FORMAT,
-];
+/**
+ * Snapshot backups of the formats 1 and 3 to 6 are read like those of format 7. Each number only kept the releases out that
+ * would have misread a kind of content.
+ */
+const LATER_FORMATS = [3, 4, 5, 6, SNAPSHOT_FORMAT, CHAINED_LOG_FORMAT];
 const CHECKSUM_TRAILER = /\n([0-9a-f]{8})\n$/;
 
 export interface BackupMarkerFile {

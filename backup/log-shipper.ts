@@ -98,17 +98,14 @@ export class LogShipper {
     wanted: BackupSchedule | undefined,
     options: LogBackupOptions,
   ): Promise<void> {
-    const { env, storage, binlog, sql } = this.#options;
-    const isManaged = await sql.catalog.features.isActive('managed-backups');
-    if (wanted !== undefined && !isManaged)
-      throw new BackupError('backups cannot be scheduled before the upgrade is finished');
+    const { env, storage, binlog } = this.#options;
     const target = await openTarget(env, url, keyFile);
     const previous = await readLogBackupTask(storage);
     await this.#refuseSecondTarget(previous, target, url);
     const { id } = await createMarker(target, env.random, previous?.targetId);
     await claimTarget(this.#options, target, { ...options, isContinuous: true });
     const continued = previous?.targetId === id ? previous : undefined;
-    const keptFrom = isManaged && continued === undefined ? binlog.written.file : undefined;
+    const keptFrom = continued === undefined ? binlog.written.file : undefined;
     const sinceMs = physicalMsOf(await storage.currentTs());
     const schedule = wanted === undefined ? previous?.schedule : { ...wanted, sinceMs };
     const order = { target: target.url, targetId: id, keyFile, sinceMs, schedule };
@@ -223,7 +220,7 @@ export class LogShipper {
       const current = this.#activeUpload?.order;
       const isReplaced =
         current !== undefined && (current.targetId !== order?.targetId || current.sinceMs !== order.sinceMs);
-      if (isReplaced || this.#activeUpload?.isOutdated === true) await this.#stopShipping();
+      if (isReplaced) await this.#stopShipping();
       if (this.#statusBeforeFailure?.target !== order?.target) this.#statusBeforeFailure = undefined;
       if (order === undefined) return;
       // The failure of this gateway is over once another one has taken over.

@@ -15,7 +15,7 @@ import {
 import type { Storage } from '../tikv-lite/index.ts';
 import { markAbandonedLogs } from './forked-logs.ts';
 import { historyOf, readHistory } from './history.ts';
-import { CHAINED_LOG_FORMAT, FORMAT } from './layout.ts';
+import { CHAINED_LOG_FORMAT } from './layout.ts';
 import { readPrefixChecksum } from './log-events.ts';
 import { advanceBackupSlot, type LogBackupTask } from './log-record.ts';
 import { SettingsRecorder } from './settings-recorder.ts';
@@ -63,8 +63,6 @@ export class LogUpload {
   gaps: LogGaps;
   /** Whether the target has the current `gaps`. */
   #areGapsSaved = false;
-  /** The format of the records, which also decides how files are appended to. */
-  readonly #format: number;
   readonly #options: LogUploadOptions;
   #lastSavedProgress = '';
   #slotFile = '';
@@ -86,15 +84,14 @@ export class LogUpload {
     this.target = target;
     this.start = start;
     this.gaps = gaps;
-    this.#format = gaps.format;
     this.#position = { file: place.file, position: place.position };
     this.reachedMs = reachedMs;
     this.#settings = new SettingsRecorder(options.storage, settings, order.sinceMs, (offset, line) =>
-      this.#append(settingsName(start), offset, [line]),
+      target.append(settingsName(start), offset, [line]),
     );
     this.copy = new LogCopy({
       prefixChecksum,
-      write: (file, position, bytes) => this.#append(`${logFolder(start)}/${file}`, position, bytes),
+      write: (file, position, bytes) => target.append(`${logFolder(start)}/${file}`, position, bytes),
     });
     const request = { ...this.#position, gtids: undefined, waits: true, checksum: 'CRC32', heartbeatMs: 0 } as const;
     this.#uploadEnded = options.binlog.dump({ ...request, prefixChecksum }, this.copy).then(
@@ -112,7 +109,7 @@ export class LogUpload {
 
   /** Throws BackupError, or SqlError if the binlog is unavailable. */
   static async begin(options: LogUploadOptions, order: LogBackupTask, target: BackupTarget): Promise<LogUpload> {
-    const { storage, binlog, env, sql } = options;
+    const { storage, binlog, env } = options;
     // Start at the time of the BACKUP LOGS statement: a backup begun just after it may still be running, and has no
     // manifest with its position yet.
     const since = await binlog.status(composeTs(order.sinceMs, 0));
@@ -131,7 +128,7 @@ export class LogUpload {
     const stop =
       shipped && !continues ? [{ file: shipped.file, position: shipped.position, reachedMs: shipped.reachedMs }] : [];
     const gaps: LogGaps = {
-      format: (await sql.catalog.features.isActive('write-once-backups')) ? CHAINED_LOG_FORMAT : FORMAT,
+      format: CHAINED_LOG_FORMAT,
       version: Math.max(stored?.version ?? 0, shipped?.gaps ?? 0),
       serverUuid: await serverUuid(storage, env.random),
       unlogged: [],
@@ -183,7 +180,6 @@ export class LogUpload {
     const text = `${place.file}:${place.position} ${this.gaps.version} ${JSON.stringify(skewedPeriods)}`;
     if (text !== this.#lastSavedProgress || nowMs - this.#progressSavedAtMs >= LEASE_RENEW_MS) {
       await writeUploadProgress(this.target, this.start, {
-        format: this.#format,
         ...place,
         prefixChecksum,
         reachedMs,
@@ -195,15 +191,6 @@ export class LogUpload {
       this.reachedMs = reachedMs;
       await this.#advanceSlot(place.file);
     }
-  }
-
-  /** Whether the upload still writes the format of earlier versions, although the upgrade has been finished since. */
-  get isOutdated(): boolean {
-    return this.#format === FORMAT && this.#options.sql.catalog.features.has('write-once-backups');
-  }
-
-  #append(name: string, at: number, bytes: readonly Uint8Array[]): Promise<void> {
-    return this.#format === FORMAT ? this.target.extend(name, at, bytes) : this.target.append(name, at, bytes);
   }
 
   async #saveGaps(): Promise<void> {
@@ -221,9 +208,8 @@ export class LogUpload {
   }
 
   async #advanceSlot(file: string): Promise<void> {
-    const { storage, sql } = this.#options;
-    if (file === this.#slotFile || !sql.catalog.features.has('managed-backups')) return;
-    await advanceBackupSlot(storage, this.order, file);
+    if (file === this.#slotFile) return;
+    await advanceBackupSlot(this.#options.storage, this.order, file);
     this.#slotFile = file;
   }
 

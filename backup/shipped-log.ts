@@ -12,7 +12,6 @@ import {
   checksumText,
   decodeRecord,
   encodeRecord,
-  FORMAT,
   progressFileName,
 } from './layout.ts';
 import { type BackupTarget, UnreadableFileError } from './target.ts';
@@ -81,9 +80,12 @@ export function readUploadProgress(target: BackupTarget, start: string): Promise
   return readVersioned(target, progressFileName(start));
 }
 
-export function writeUploadProgress(target: BackupTarget, start: string, to: UploadProgress): Promise<void> {
-  const [name, contents] = [progressFileName(start), encodeRecord(to, 0)];
-  return to.format === FORMAT ? target.put(name, contents) : target.putVersioned(name, contents);
+export function writeUploadProgress(
+  target: BackupTarget,
+  start: string,
+  to: Omit<UploadProgress, 'format'>,
+): Promise<void> {
+  return target.putVersioned(progressFileName(start), encodeRecord({ ...to, format: CHAINED_LOG_FORMAT }, 0));
 }
 
 /** Throws UnreadableFileError if the record is damaged, or older than `progress` requires. */

@@ -12,10 +12,6 @@ import {
   type BinaryLog,
   binlogBeginTs,
   binlogStartKey,
-  containsCollationKeys,
-  containsExtendedSchema,
-  containsLeftovers,
-  containsPaddedBounds,
   copiedRanges,
   decodeBinlogStart,
   endUnloggedPeriod,
@@ -29,18 +25,13 @@ import {
   type BackupDataFile,
   type BackupLogPosition,
   type BackupPlan,
-  COLLATION_KEYS_FORMAT,
-  COMPRESSED_FORMAT,
-  EXTENDED_SCHEMA_FORMAT,
   encodeRecord,
-  FORMAT,
   folderOf,
   type Manifest,
   manifestName,
-  PADDED_BOUNDS_FORMAT,
-  PARTIAL_BACKUP_FORMAT,
   planName,
   readRecord,
+  SNAPSHOT_FORMAT,
 } from './layout.ts';
 import { planRanges, rangesWithin } from './plan.ts';
 import { isSameScope, type Scope, scopeText } from './scope.ts';
@@ -167,16 +158,6 @@ async function keyRangesToBackUp(storage: Storage, ts: Ts, scope: Scope): Promis
   return ranges;
 }
 
-/** Returns the oldest format whose readers understand the backup. */
-async function requiredFormatVersion({ storage, scope, base, compressionLevel }: BackupJob, ts: Ts): Promise<number> {
-  if (await containsCollationKeys(storage.snapshot(ts), scope)) return COLLATION_KEYS_FORMAT;
-  if (compressionLevel > 0 || (base?.format ?? FORMAT) >= COMPRESSED_FORMAT) return COMPRESSED_FORMAT;
-  if (await containsLeftovers(storage.snapshot(ts), scope)) return COMPRESSED_FORMAT;
-  if (await containsPaddedBounds(storage.snapshot(ts), scope)) return PADDED_BOUNDS_FORMAT;
-  if (await containsExtendedSchema(storage.snapshot(ts), scope)) return EXTENDED_SCHEMA_FORMAT;
-  return scope === undefined ? FORMAT : PARTIAL_BACKUP_FORMAT;
-}
-
 async function newPlan(job: BackupJob): Promise<BackupPlan> {
   const { clock, storage, cluster, binlog, garbage, serverUuid, target, base, scope } = job;
   const ts = await storage.currentTs();
@@ -185,7 +166,7 @@ async function newPlan(job: BackupJob): Promise<BackupPlan> {
   const contents = await keyRangesToBackUp(storage, ts, scope);
   const regions = await cluster.regions({ start: MIN_KEY });
   const plan: BackupPlan = {
-    format: await requiredFormatVersion(job, ts),
+    format: SNAPSHOT_FORMAT,
     serverUuid,
     ts: String(ts),
     timeMs: physicalMsOf(ts),
@@ -221,7 +202,11 @@ async function resumablePlan(job: BackupJob, { servers, unfinished }: TargetHist
   for (const folder of unfinished.filter((each) => !needed.has(each)).reverse()) {
     const isWanted = found === undefined && folder.startsWith(folderOf({ ts: '', base: base?.ts, scope }));
     const plan = isWanted ? await readRecord<BackupPlan>(target, planName(folder)).catch(ignoreBackupError) : undefined;
-    const isOurs = plan?.serverUuid === job.serverUuid && plan.base === base?.ts && isSameScope(plan.scope, scope);
+    const isOurs =
+      plan?.format === SNAPSHOT_FORMAT &&
+      plan.serverUuid === job.serverUuid &&
+      plan.base === base?.ts &&
+      isSameScope(plan.scope, scope);
     if (isOurs && plan.timeMs >= newestMs && (await isSnapshotReadable(job, BigInt(plan.ts) as Ts))) found = plan;
     else {
       // A process that has taken over the lock may have completed this backup since it was listed.

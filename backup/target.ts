@@ -66,11 +66,6 @@ export interface BackupTarget {
    * has at these offsets must be the same, and need not be written again.
    */
   append(name: string, at: number, bytes: readonly Uint8Array[]): Promise<void>;
-  /**
-   * Like `append`, in the form that versions before 0.19.0 read, which replaces objects. All bytes before `at` must have
-   * been written, and none by `append`.
-   */
-  extend(name: string, at: number, bytes: readonly Uint8Array[]): Promise<void>;
   /** Removes a file, or a folder with its contents. */
   remove(name: string): Promise<void>;
   /** Removes files that `put` wrote, with fewer requests than `remove`. */

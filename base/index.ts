@@ -123,20 +123,18 @@ export { messageOf } from './error-message.ts';
 export { ExpectedError } from './expected-error.ts';
 export {
   type ActiveFeatures,
+  BASELINE_EVENT_FORMAT,
   BASELINE_FEATURE_VERSION,
-  type BinlogFeature,
   commonVersion,
   eventFormatAt,
   FEATURES,
   type Feature,
   featuresAt,
-  formatHas,
   hasFeature,
   NEWEST_EVENT_FORMAT,
   NEWEST_FEATURE_VERSION,
   type ProcessVersion,
   whyTooNew,
-  withoutFeatures,
 } from './feature-versions.ts';
 export { GcFriendlyMap, GcFriendlySet } from './gc-friendly-map.ts';
 export { FULL_DISK_DEBOUNCE_MS, HealthReports } from './health-reports.ts';
@@ -183,7 +181,7 @@ export { heapBytesFor, memoryShares } from './memory/memory-shares.ts';
 export { Metrics, type MetricValue } from './metrics.ts';
 export { readableLine } from './readable-log.ts';
 export { ResourceStack, withResource } from './resource-stack.ts';
-export { refuseRetiredProcesses, whyRetired } from './retired-processes.ts';
+export { refuseHeldUpgrade, whyRetired } from './retired-processes.ts';
 export { retry } from './retry.ts';
 export { BatchSizer } from './scheduler/batch-sizer.ts';
 export { SchedulingGroup } from './scheduler/fair-queue.ts';

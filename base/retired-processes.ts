@@ -1,48 +1,29 @@
 /**
- * Refuses to run beside a process from before Shoal 0.8.0, whose protocols this release no longer speaks.
- *
- * The record of such a process outlives it, and the data of a stopped cluster must open. A process therefore counts as
- * running only if it renews its record while it is watched.
+ * The refusals of an upgrade that does not start from a finished Shoal 0.19.0. This release uses all features of that one
+ * without a check, so it cannot run beside an older process, nor beside one of 0.19.0 that still keeps them off.
  */
 
 import { ConfigError } from './config-file.ts';
-import type { Timers } from './env/env.ts';
-import { pause } from './env/pauses.ts';
-import type { Logger } from './log.ts';
+import { BASELINE_FEATURE_VERSION } from './feature-versions.ts';
 
-/** Stores send a heartbeat, and gateways renew their lease, at least every 10 seconds. */
-const WATCH_MS = 15_000;
-const POLL_MS = 500;
-
-export interface RetiredProcess {
-  /** The role and the address, for messages. */
-  readonly process: string;
-  /** A value that changes with each heartbeat or renewal of a lease. */
-  readonly renewal: number | bigint;
-}
-
-/** Returns the message that refuses the processes, with the steps to take. */
+/** Returns the message that refuses to run beside the processes, with the steps to take. */
 export function whyRetired(processes: readonly string[]): string {
   return (
-    `a release before Shoal 0.8.0 cannot run beside this one (${processes.join(', ')}); either stop every process of the ` +
-    'cluster and then start this release, or do a rolling upgrade to a release from 0.8.0 to 0.18.0 first'
+    'a rolling upgrade to this release must start from a finished upgrade to Shoal 0.19.0, which these running processes ' +
+    `have not reached: ${processes.join(', ')}. Either stop every process of the cluster, and then start this release on ` +
+    'all of them. Or first upgrade every process to 0.19.0 without --hold-upgrade, and wait until /status shows ' +
+    `featureVersion ${BASELINE_FEATURE_VERSION}`
   );
 }
 
-/** Throws ConfigError if one of the processes that `list` returns is running. Resolves as soon as it returns none. */
-export async function refuseRetiredProcesses(
-  { timers, logger }: { readonly timers: Timers; readonly logger?: Logger | undefined },
-  list: () => Promise<readonly RetiredProcess[]>,
-): Promise<void> {
-  let listed = await list();
-  if (listed.length === 0) return;
-  const first = new Map(listed.map(({ process, renewal }) => [process, renewal]));
-  logger?.info({ processes: [...first.keys()] }, 'checking that the processes of a release before 0.8.0 have stopped');
-  for (let waitedMs = 0; waitedMs < WATCH_MS && listed.length > 0; waitedMs += POLL_MS) {
-    await pause(timers, POLL_MS);
-    listed = await list();
-    // A restarted PD reports 0 until it gets a heartbeat.
-    const running = listed.filter(({ process, renewal }) => renewal > (first.get(process) ?? 0));
-    if (running.length > 0) throw new ConfigError(whyRetired(running.map(({ process }) => process)));
-  }
+/** Throws ConfigError if an existing directory is too old to stay readable for the release that wrote it. */
+export function refuseHeldUpgrade(
+  directory: string,
+  identity: { readonly featureVersion?: number | undefined } | undefined,
+): void {
+  if (identity === undefined || (identity.featureVersion ?? 0) >= BASELINE_FEATURE_VERSION) return;
+  throw new ConfigError(
+    `an upgrade can be held only from a finished upgrade to Shoal 0.19.0, and ${directory} is older. Either finish the ` +
+      'upgrade to 0.19.0 first, or take a backup and start this release without --hold-upgrade (holdUpgrade in the library)',
+  );
 }

@@ -4,6 +4,7 @@
  */
 
 import {
+  BASELINE_FEATURE_VERSION,
   messageOf,
   NEWEST_FEATURE_VERSION,
   NO_TS,
@@ -35,14 +36,15 @@ import { ChangesCollectedError, type FeedStall } from '../tikv-lite/index.ts';
 import { rotateOldFiles } from './age-rotation.ts';
 import type { LogFiles } from './files/log-files.ts';
 import { IncompleteLog } from './files/recover-log.ts';
+import { HistoryLostError } from './history-lost.ts';
 import { startMetadataCleanup } from './note-cleanup.ts';
-import { HistoryLostError, Pipeline, type PipelineOptions } from './pipeline.ts';
+import { Pipeline, type PipelineOptions } from './pipeline.ts';
 import { MAX_LAG_MS } from './serve/lag-watch.ts';
 import { EMPTY_STATUS, type ServedLog } from './serve/served-log.ts';
 import { CATCH_UP_TIMEOUT_MS, servePipeline } from './serve-pipeline.ts';
 import { mayBeSecondaryLog, SecondaryBinlogs } from './side-logs.ts';
 import { beginLog, readBinlogStart } from './start-record.ts';
-import { copyLogFromPeer, type PeerBinlogNodes } from './take-over.ts';
+import { copyLogFromPeer } from './take-over.ts';
 
 export interface BinlogOptions extends PipelineOptions {
   /** The source UUID of the GTIDs that Shoal assigns. */
@@ -51,8 +53,6 @@ export interface BinlogOptions extends PipelineOptions {
   readonly settings: BinlogSettings;
   /** The active feature version of a single server. The default is the newest. */
   readonly featureVersion?: number | undefined;
-  /** The other binlog nodes, from which this node can copy files after it has fallen too far behind. */
-  readonly others?: PeerBinlogNodes | undefined;
   /** Set in a cluster, where an unsafe recovery forks the log and replaces `serverUuid`. */
   readonly forker?: LogForker | undefined;
 }
@@ -123,9 +123,11 @@ export class BinlogNode implements BinaryLog {
    * files have lost events that can be neither regenerated nor copied from another node.
    */
   static async open(options: BinlogOptions): Promise<BinlogNode> {
-    await beginLog(options);
-    if (options.others === undefined)
-      await migrateRecords({ ...options, featureVersion: options.featureVersion ?? NEWEST_FEATURE_VERSION });
+    // In a cluster, the format is raised further once every binlog node is known to support it.
+    const featureVersion =
+      options.others === undefined ? (options.featureVersion ?? NEWEST_FEATURE_VERSION) : BASELINE_FEATURE_VERSION;
+    await migrateRecords({ ...options, featureVersion });
+    await beginLog(options, featureVersion);
     const node = new BinlogNode(options);
     const failure = node.#opening.then(
       () => undefined,
@@ -233,7 +235,9 @@ export class BinlogNode implements BinaryLog {
         this.#historyLostError = error;
       }
     }
-    if (!(await this.#copyLogFromPeer(this.#historyLostError))) throw this.#stopOnLostHistory(this.#historyLostError);
+    const lost = this.#historyLostError;
+    if (!(await this.#copyLogFromPeer(lost, { isIncomplete: lost.hasOtherEvents })))
+      throw this.#stopOnLostHistory(lost);
     this.#historyLostError = undefined;
     this.#hasLostHistory = false;
     return this.#openOnce();

@@ -8,6 +8,7 @@ import { type Clock, chain, isPromise, Task, type Timers, type Ts, type ValueOrP
 import type { BinlogStart } from '../sql/index.ts';
 import type { CommittedChange } from '../tikv-lite/index.ts';
 import type { LogFiles } from './files/log-files.ts';
+import type { FormatChange } from './format-change.ts';
 import type { CommittedTransaction } from './merge/committed-transaction.ts';
 import type { TransactionMerge } from './merge/transaction-merge.ts';
 import type { LogEntry, TranslatedTransaction } from './translate/log-entry.ts';
@@ -19,6 +20,7 @@ export interface EmitterDependencies {
   readonly merge: TransactionMerge;
   readonly translator: Translator;
   readonly files: LogFiles;
+  readonly formatChange: FormatChange | undefined;
   readonly clock: Clock;
   readonly timers: Timers;
   /** Durably records that the commits from `first` to `last` include changes that are not logged. */
@@ -90,7 +92,10 @@ export class TransactionEmitter {
   }
 
   #append(transaction: CommittedTransaction): ValueOrPromise<void> {
-    const translation = this.#dependencies.translator.translate(transaction);
+    const { translator, formatChange } = this.#dependencies;
+    const translated = translator.translate(transaction);
+    const translation =
+      formatChange?.isDue === true ? formatChange.apply(translated, transaction.commitTs) : translated;
     if (isPromise(translation)) return translation.then((arrived) => this.#writeTranslation(transaction, arrived));
     return this.#writeTranslation(transaction, translation);
   }

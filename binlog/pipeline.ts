@@ -38,7 +38,10 @@ import {
 import { TransactionEmitter } from './emitter.ts';
 import { LogFiles, type LogFilesOptions } from './files/log-files.ts';
 import { installRebuiltFiles } from './files/rebuilt-files.ts';
+import { FormatChange } from './format-change.ts';
+import { HistoryLostError } from './history-lost.ts';
 import { TransactionMerge } from './merge/transaction-merge.ts';
+import type { PeerBinlogNodes } from './take-over.ts';
 import { type SecondaryLogFormat, Translator } from './translate/translator.ts';
 
 /** The name, sync UUID and form are set only for a side log; see `SecondaryBinlog`. */
@@ -51,19 +54,10 @@ export interface PipelineOptions
   /** The memory limit for transactions that are waiting to be written. */
   readonly memoryBytes: number;
   readonly form?: SecondaryLogFormat | undefined;
+  /** The other binlog nodes, from which this node can copy files after it has fallen too far behind. */
+  readonly others?: PeerBinlogNodes | undefined;
   /** The files are only compared with others and never served, so they need no proof that they are complete. */
   readonly isForComparison?: boolean | undefined;
-}
-
-/** GC has removed changes that are needed to continue the binlog, or may have. */
-export class HistoryLostError extends Error {
-  override readonly name = 'HistoryLostError';
-  readonly start: BinlogStart;
-
-  constructor(after: Ts, start: BinlogStart, reason: string) {
-    super(`the binlog cannot continue after timestamp ${after}: ${reason}`);
-    this.start = start;
-  }
 }
 
 /** Ends a subscription to the change feed, because an unsafe recovery may have lost changes that it has delivered. */
@@ -137,7 +131,20 @@ export class Pipeline {
       options.name === undefined
         ? (first: Ts, last: Ts) => recordUnloggedCommits(options.storage, first, last)
         : undefined;
-    this.#emitter = new TransactionEmitter({ ...env, start, merge, translator, files, recordUnlogged, ended: end });
+    const formatChange =
+      options.isForComparison === true
+        ? undefined
+        : new FormatChange({ ...options, timers: env.timers, files, isClosed: () => this.isClosed });
+    this.#emitter = new TransactionEmitter({
+      ...env,
+      start,
+      merge,
+      translator,
+      files,
+      formatChange,
+      recordUnlogged,
+      ended: end,
+    });
     this.#subscription = feed.subscribe({
       // Lease renewals are left out. Each change makes all stores advance their resolved ts, also for idle regions.
       ranges: [{ start: MIN_KEY, end: gatewayRecords.start }, { start: gatewayRecords.end as Key }],

@@ -9,18 +9,17 @@ import { pause, type Ts, withTimeout } from '../base/index.ts';
 import { sqlErrors } from '../engine/index.ts';
 import { type BinlogSettings, binlogBeginTs, MARIADB_LOG, type SecondaryBinlog } from '../sql/index.ts';
 import { IncompleteLog } from './files/recover-log.ts';
-import { HistoryLostError, Pipeline, type PipelineOptions } from './pipeline.ts';
+import { HistoryLostError } from './history-lost.ts';
+import { Pipeline, type PipelineOptions } from './pipeline.ts';
 import type { ServedLog } from './serve/served-log.ts';
 import { CATCH_UP_TIMEOUT_MS, servePipeline } from './serve-pipeline.ts';
 import { copyLogFromPeer, type PeerBinlogNodes } from './take-over.ts';
 
 const RETRY_MS = 2000;
 
-type SecondaryLogOptions = PipelineOptions & { readonly others?: PeerBinlogNodes | undefined };
-
 class SecondaryLogWriter {
   readonly side: SecondaryBinlog;
-  readonly #options: SecondaryLogOptions;
+  readonly #options: PipelineOptions;
   readonly #runLoop: Promise<void>;
   #pipeline: Pipeline | undefined;
   #servedLog: ServedLog | undefined;
@@ -31,7 +30,7 @@ class SecondaryLogWriter {
   #wakeCallbacks: (() => void)[] = [];
 
   /** `vacated` resolves when no earlier log of this name uses the directory any more. */
-  constructor(options: SecondaryLogOptions, side: SecondaryBinlog, vacated: Promise<void>) {
+  constructor(options: PipelineOptions, side: SecondaryBinlog, vacated: Promise<void>) {
     this.side = side;
     this.#options = options;
     this.#runLoop = vacated.then(() => this.#run());
@@ -77,7 +76,8 @@ class SecondaryLogWriter {
         }
       } catch (error) {
         if (this.#isClosed) return;
-        this.#isIncomplete ||= error instanceof IncompleteLog;
+        this.#isIncomplete ||=
+          error instanceof IncompleteLog || (error instanceof HistoryLostError && error.hasOtherEvents);
         if ((error instanceof HistoryLostError || this.#isIncomplete) && !this.hasLostHistory) {
           this.hasLostHistory = true;
           if (others !== undefined) continue;
@@ -114,13 +114,13 @@ class SecondaryLogWriter {
 }
 
 export class SecondaryBinlogs {
-  readonly #options: SecondaryLogOptions;
+  readonly #options: PipelineOptions;
   readonly #writersByName = new Map<string, SecondaryLogWriter>();
   /** Serializes the removal of side logs. */
   #pendingReconfiguration: Promise<void> = Promise.resolve();
 
   /** `options` are those of the main binlog. */
-  constructor(options: SecondaryLogOptions) {
+  constructor(options: PipelineOptions) {
     this.#options = options;
   }
 

@@ -3,7 +3,7 @@
  * server UUID, so it must not use any GTID that its predecessor may have assigned.
  */
 
-import { assert, eventFormatAt, NEWEST_FEATURE_VERSION, physicalMsOf, type Ts } from '../base/index.ts';
+import { assert, eventFormatAt, physicalMsOf, type Ts } from '../base/index.ts';
 import { GtidSet } from '../engine/index.ts';
 import {
   type BinlogSettings,
@@ -38,9 +38,9 @@ export async function readBinlogStart(
 }
 
 /** Starts a binlog, unless the store has one that is switched on. */
-export async function beginLog(options: BinlogOptions): Promise<void> {
-  const { storage, serverUuid: uuid, settings: defaults, others, logger } = options;
-  const eventFormat = eventFormatAt(options.featureVersion ?? NEWEST_FEATURE_VERSION);
+export async function beginLog(options: BinlogOptions, featureVersion: number): Promise<void> {
+  const { storage, serverUuid: uuid, settings: defaults, logger } = options;
+  const eventFormat = eventFormatAt(featureVersion);
   // Another node may start the binlog concurrently.
   const hasPredecessor = await inTransaction(storage, async (transaction) => {
     const record = await transaction.get(binlogStartKey);
@@ -50,10 +50,7 @@ export async function beginLog(options: BinlogOptions): Promise<void> {
     const numbering = await (ended === undefined ? firstNumbering(options, ts) : numberingAfter(options, ended, ts));
     const set = await transaction.get(binlogSettingsKey);
     const stored = set && decodeBinlogSettings(set);
-    const settings =
-      stored === undefined
-        ? { ...defaults, ...(others === undefined && { eventFormat }) }
-        : withNewSideLogs(stored, uuid, ts);
+    const settings = stored === undefined ? { ...defaults, eventFormat } : withNewSideLogs(stored, uuid, ts);
     transaction.put(binlogStartKey, encodeBinlogRecord({ uuid, after: String(ts), ...numbering, settings }));
     if (settings !== stored) transaction.put(binlogSettingsKey, encodeBinlogRecord(settings));
     return ended !== undefined;

@@ -14,14 +14,13 @@ export {
   COLUMNAR_NODES_TOPIC,
   type FeatureVersionResponse,
   FLOW_KINDS,
-  fetchFeatures,
   longPollMsOf,
   type NotificationCursor,
 } from './client/pd-admin.ts';
 export type { PdClient } from './client/pd-client.ts';
 export type { StoreBalanceScores, TikvPdStats, TikvRegionStats, TikvStoreStats } from './client/tikv-figures.ts';
 export type { TimestampOracle } from './client/timestamp-oracle.ts';
-export { isRetiredStore, storeName, withFeatureVersion } from './cluster/features.ts';
+export { withFeatureVersion } from './cluster/features.ts';
 export { ZERO_TRAFFIC } from './cluster/hot-regions.ts';
 export { isJoint } from './cluster/region-info.ts';
 export {

@@ -10,7 +10,8 @@ export type { FragmentRequest, NodeTransport } from './columnar/nodes/node-links
 export { withColumnarNodeList } from './columnar/nodes/node-list.ts';
 export type { NodeStatus } from './columnar/nodes/node-status.ts';
 export type { SequenceHandler, SequencerLink } from './coordination/ids/sequencer-link.ts';
-export { readActiveVersion, refuseRetiredGateways } from './coordination/membership/feature-record.ts';
+export { adoptBaselineVersion } from './coordination/membership/baseline-version.ts';
+export { readActiveVersion } from './coordination/membership/feature-record.ts';
 export { gatewayRecords, type SequencerEndpoint } from './coordination/membership/gateway-records.ts';
 export type { JobLease, JobLeases } from './coordination/membership/job-lease.ts';
 export { generatedKeyOf } from './execution/ddl/compatibility/generated-key.ts';
@@ -23,7 +24,7 @@ export {
 export { showCreateTable } from './execution/ddl/show-create.ts';
 export { READS_TEMPORARY_TABLES_FLAG } from './execution/ddl/statement-job.ts';
 export { maySeeJobError } from './infoschema/job-rows.ts';
-export { decodeRecord } from './metadata/json-records.ts';
+export { decodeRecord, encodeRecord } from './metadata/json-records.ts';
 export { accountsVersionKey, parseSchemaKey, type SchemaKey } from './metadata/meta-keys.ts';
 export { inTransaction } from './metadata/metadata-transaction.ts';
 export { pagesOf, scanAll, scanLatest } from './metadata/range-scans.ts';
@@ -87,10 +88,6 @@ export type {
 export { hasNoBackslashEscapes } from './protocol/mysql/session-port.ts';
 export {
   BackedUpSchema,
-  containsCollationKeys,
-  containsExtendedSchema,
-  containsLeftovers,
-  containsPaddedBounds,
   dataRanges,
   rangesOfObjects,
   schemaKeyRanges,
@@ -116,6 +113,7 @@ export {
   decodeBinlogStart,
   encodeBinlogMetadata,
   encodeBinlogRecord,
+  hasRetiredEventFormat,
   isRowImageKey,
   MARIADB_LOG,
   metadataPositionOfKey,

@@ -10,15 +10,13 @@ export interface ObjectSegment {
   readonly at: number;
   readonly end: number;
   readonly skip: number;
-  /** The cached contents, for pieces that may still be merged. */
-  readonly contents?: Buffer | undefined;
 }
 
 const READ_WINDOW_BYTES = 4 << 20;
 const MAX_READ_ATTEMPTS = 10;
 
 /** Reads the bytes of a file from `from` to `to`, out of the segments that have them. */
-export async function readSegments(
+async function readSegments(
   client: S3Client,
   segments: readonly ObjectSegment[],
   from: number,
@@ -33,8 +31,7 @@ export async function readSegments(
 }
 
 async function readSegment(client: S3Client, segment: ObjectSegment, from: number, to: number): Promise<Buffer> {
-  const { key, at, skip, contents } = segment;
-  if (contents !== undefined) return contents.subarray(from - at, to - at);
+  const { key, at, skip } = segment;
   const range = `bytes=${skip + from - at}-${skip + to - at - 1}`;
   const { body, status } = await client.request({
     method: 'GET',

@@ -1,19 +1,16 @@
 /** A backup target under a prefix of an S3-compatible bucket. */
 
-import { type Env, LruCache, memoized } from '../../base/index.ts';
+import type { Env } from '../../base/index.ts';
 import { ChunkedFiles } from '../chunked-file.ts';
 import { LeaseLock } from '../lease-lock.ts';
 import type { BackupTarget, TargetLock, TargetReader, TargetWriter } from '../target.ts';
-import { AppendableObject, listSegments } from './growing-object.ts';
+import { listSegments } from './growing-object.ts';
 import { S3Client } from './s3-client.ts';
 import type { S3Location } from './s3-location.ts';
 import { abortUpload, deleteObjects, listObjects, listUploads, readObject, writeObject } from './s3-objects.ts';
 import { type ObjectSegment, S3Reader } from './s3-reader.ts';
 import { S3Writer } from './s3-writer.ts';
 import { VERSIONS_SUFFIX, VersionedObjects } from './versioned-objects.ts';
-
-/** The number of appendable files whose tails are cached. Only the newest files are appended to. */
-const MAX_APPENDABLE_OBJECTS = 4;
 
 export class S3Target implements BackupTarget {
   readonly url: string;
@@ -22,7 +19,6 @@ export class S3Target implements BackupTarget {
   readonly #prefix: string;
   readonly #chunkedFiles: ChunkedFiles;
   readonly #versionedObjects: VersionedObjects;
-  readonly #appendableObjects = new LruCache<string, AppendableObject>(MAX_APPENDABLE_OBJECTS);
 
   constructor(env: Env, location: S3Location) {
     this.url = location.shown;
@@ -84,8 +80,7 @@ export class S3Target implements BackupTarget {
   }
 
   async #openExtended(name: string): Promise<TargetReader | undefined> {
-    const list = async (): Promise<readonly ObjectSegment[]> =>
-      (await listSegments(this.#client, this.#key(name))).pieces;
+    const list = (): Promise<readonly ObjectSegment[]> => listSegments(this.#client, this.#key(name));
     const pieces = await list();
     return pieces.length === 0 ? undefined : new S3Reader(this.#client, pieces, list);
   }
@@ -96,11 +91,6 @@ export class S3Target implements BackupTarget {
 
   append(name: string, at: number, bytes: readonly Uint8Array[]): Promise<void> {
     return this.#chunkedFiles.append(name, at, bytes);
-  }
-
-  async extend(name: string, at: number, bytes: readonly Uint8Array[]): Promise<void> {
-    const file = memoized(this.#appendableObjects, name, () => new AppendableObject(this.#client, this.#key(name)));
-    await file.write(at, bytes);
   }
 
   async remove(name: string): Promise<void> {

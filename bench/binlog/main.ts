@@ -51,7 +51,13 @@ import type { CommittedChange } from '../../tikv-lite/index.ts';
 
 const ROUNDS = 7;
 const utc = findTimeZone('UTC') as TimeZone;
-const settings = { serverId: 1, serverVersion: '8.0.44', maxFileBytes: 1 << 30, rowMetadata: 'full' } as const;
+const settings = {
+  serverId: 1,
+  serverVersion: '8.0.44',
+  maxFileBytes: 1 << 30,
+  rowMetadata: 'full',
+  eventFormat: 8,
+} as const;
 
 const columns: readonly (readonly [string, FieldType, (id: number) => Datum])[] = [
   ['id', fieldTypes.int(), (id) => id],

@@ -168,7 +168,6 @@ export class LogComparer {
 
   /** Runs a round, and describes each open log. */
   async compareNow(): Promise<binlogpb.LogComparison[]> {
-    await this.#requireActive();
     await this.#inOrder(() => this.#compareLogs());
     const { openLogs } = this.#options.node;
     // A rebuild closes its log for a moment.
@@ -179,7 +178,6 @@ export class LogComparer {
 
   /** Lets the node serve its copy, because the operator has chosen it. The nodes that differ must be rebuilding. */
   async accept(log: string): Promise<void> {
-    await this.#requireActive();
     await this.#inOrder(async () => {
       await this.#filesOf(log)?.confirm();
       await this.#forgetComparisons(log);
@@ -189,7 +187,6 @@ export class LogComparer {
   /** Starts to replace a log by the copy of the node at `source`. */
   async startRebuild(log: string, source: string): Promise<void> {
     const { others, logger } = this.#options;
-    await this.#requireActive();
     if (!(await others.expected()).includes(source))
       throw new RpcError('invalid-argument', `${source} is not another binlog node of this cluster`);
     if (this.#rebuilds.has(log)) throw new RpcError('failed-precondition', `${log} is already being rebuilt`);
@@ -225,21 +222,14 @@ export class LogComparer {
     return done;
   }
 
-  /** A vote among the upgraded nodes alone could stop the wrong one, and a rollback would ignore its verdict. */
-  async #hasBecomeActive(): Promise<boolean> {
+  async #refreshVersion(): Promise<void> {
     if (!hasFeature(this.#version, 'confirmed-binlogs'))
       this.#version = (await readActiveVersion(this.#options.storage)).version;
-    return hasFeature(this.#version, 'binlog-checksums');
-  }
-
-  async #requireActive(): Promise<void> {
-    if (!(await this.#hasBecomeActive()))
-      throw new RpcError('failed-precondition', 'binlog nodes compare their files once the upgrade is finished');
   }
 
   async #compareLogs(): Promise<void> {
     const { node, others } = this.#options;
-    if (!(await this.#hasBecomeActive())) return;
+    await this.#refreshVersion();
     const expected = await others.expected();
     for (const files of node.openLogs)
       if (!files.checksums.isScanning && !this.#rebuilds.has(files.name)) await this.#compareLog(files, expected);

@@ -5,7 +5,7 @@
  */
 
 import { crc32 } from 'node:zlib';
-import { type Disk, formatHas, physicalMsOf, type Ts, tryOr } from '../../base/index.ts';
+import { type Disk, physicalMsOf, type Ts, tryOr } from '../../base/index.ts';
 import { GtidSet } from '../../engine/index.ts';
 import type { BinlogSettings } from '../../sql/index.ts';
 import { DamagedLog } from '../format/event-reader.ts';
@@ -29,6 +29,10 @@ export interface Checkpoint {
   readonly dependencies?: DependencyState | undefined;
   /** The settings in effect at `ts`. */
   readonly settings: BinlogSettings;
+  /** The files also have this many transactions of the commits at `ts + 1`, in a retired format (`retired-events.ts`). */
+  readonly writtenAhead?: number | undefined;
+  /** The last file has the current event format, although the settings still have a retired one. */
+  readonly hasLeftRetiredFormat?: true | undefined;
 }
 
 const NAME = 'checkpoint.json';
@@ -37,7 +41,6 @@ const NAME = 'checkpoint.json';
  * events that they cannot write.
  */
 export const FORMAT = 3;
-const BASELINE_FORMAT = 2;
 
 /** The fields that JSON cannot hold are stored as strings. */
 type StringEncodedField = 'startTs' | 'ts' | 'nextNumber' | 'foreign';
@@ -49,9 +52,9 @@ interface StoredCheckpoint extends Omit<Checkpoint, StringEncodedField>, Readonl
 }
 
 export function writeCheckpoint(disk: Disk, directory: string, checkpoint: Checkpoint): Promise<void> {
-  const { startTs, ts, nextNumber, foreign, settings } = checkpoint;
+  const { startTs, ts, nextNumber, foreign } = checkpoint;
   const stored: StoredCheckpoint = {
-    format: formatHas(settings.eventFormat, 'recorded-cascades') ? FORMAT : BASELINE_FORMAT,
+    format: FORMAT,
     ...checkpoint,
     startTs: String(startTs),
     ts: String(ts),

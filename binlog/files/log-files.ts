@@ -27,6 +27,7 @@ import {
   type BinlogStart,
   binlogBeginTs,
   DEFAULT_EXPIRY_SECONDS,
+  hasRetiredEventFormat,
   MARIADB_LOG,
   versionIdOf,
 } from '../../sql/index.ts';
@@ -59,8 +60,6 @@ export interface LogFilesOptions extends RecoverOptions, LogTailOptions, SlotRet
   readonly clusterClock: ClusterClock;
   /** The base name of the files as clients see them. */
   readonly name?: string | undefined;
-  /** The source UUID of the GTIDs that all streams share; see `sync-points.ts`. */
-  readonly syncUuid?: string | undefined;
   /** Called if there are no files to continue. If it rejects, so does `open`, and the directory stays as it is. */
   readonly beforeCreating?: (() => Promise<void>) | undefined;
   /** Called whenever the settings change. */
@@ -78,6 +77,10 @@ const MAX_LIVE_DELAY_MS = 60_000;
 
 export class LogFiles {
   readonly checksums: FileChecksums;
+  /** See `Checkpoint`. It is as of the checkpoint at which the files were opened. */
+  readonly writtenAhead: number;
+  readonly #openedAtTs: Ts;
+  #hasLeftRetiredFormat: boolean;
   readonly #options: LogFilesOptions;
   readonly #files: ListedFile[];
   readonly #tail: LogTail;
@@ -112,6 +115,9 @@ export class LogFiles {
   private constructor(options: LogFilesOptions, files: ListedFile[], checkpoint: Checkpoint) {
     this.#options = options;
     this.#files = files;
+    this.writtenAhead = checkpoint.writtenAhead ?? 0;
+    this.#openedAtTs = checkpoint.ts;
+    this.#hasLeftRetiredFormat = checkpoint.hasLeftRetiredFormat === true;
     this.#reachedCommitTs = checkpoint.ts;
     this.#lastCommitTs = checkpoint.ts;
     this.#sequenceNumber = checkpoint.sequence;
@@ -266,6 +272,18 @@ export class LogFiles {
     this.#beginNextFile();
     this.#wakeWaiters();
     return this.#tail.waitIfBacklogged();
+  }
+
+  get hasLeftRetiredFormat(): boolean {
+    return this.#hasLeftRetiredFormat;
+  }
+
+  /** Durably begins the file for the commits from `commitTs` on; see `../format-change.ts`. */
+  async leaveRetiredFormat(commitTs: Ts): Promise<void> {
+    await this.rotate(commitTs);
+    this.#hasLeftRetiredFormat = true;
+    await this.#tail.sync();
+    await this.#checkpoints.write(this.#checkpointAt((commitTs - 1n) as Ts));
   }
 
   /** Records that every transaction committed up to `ts` has been appended. */
@@ -447,6 +465,8 @@ export class LogFiles {
       syncSecond: this.#options.syncUuid === undefined ? undefined : this.#syncPointSecond,
       dependencies: this.#dependencies.state(this.#sequenceNumber, secondsOf(ts)),
       settings: this.#settings,
+      writtenAhead: (ts === this.#openedAtTs && this.writtenAhead) || undefined,
+      hasLeftRetiredFormat: (this.#hasLeftRetiredFormat && hasRetiredEventFormat(this.#settings)) || undefined,
     };
   }
 

@@ -13,7 +13,8 @@ import { type Checkpoint, readCheckpoint } from './checkpoint.ts';
 import { removeConfirmation } from './confirmation.ts';
 import { findCorruption, findEventNear } from './corruption-scan.ts';
 import { type FileDamage, type ListedFile, listFiles, truncateToCheckpoint } from './listed-files.ts';
-import { findCheckpoint, type LogWithoutCheckpoint } from './lost-checkpoint.ts';
+import { findCheckpoint } from './lost-checkpoint.ts';
+import { keepRetiredEvents, type RetiredLog } from './retired-events.ts';
 
 export interface RecoveredLog {
   readonly checkpoint: Checkpoint;
@@ -21,7 +22,7 @@ export interface RecoveredLog {
   readonly files: ListedFile[];
 }
 
-export interface RecoverOptions extends LogWithoutCheckpoint {
+export interface RecoverOptions extends RetiredLog {
   /** Returns whether the store still has every change after `ts`, so that the binlog can be regenerated from there. */
   readonly reaches?: ((ts: Ts) => Promise<boolean>) | undefined;
 }
@@ -71,7 +72,8 @@ export async function recoverLog(options: RecoverOptions): Promise<RecoveredLog 
   const { files, damage } = await listFiles(options, checkpoint);
   if (damage !== undefined) return regenerateDamagedLog(options, damage);
   const newest = await newestCheckpoint(options, checkpoint);
-  return resumeAt(options, await checkpointBeforeCorruption(options, files, newest));
+  const intact = await checkpointBeforeCorruption(options, files, newest);
+  return resumeAt(options, await keepRetiredEvents(options, intact));
 }
 
 async function resumeAt(options: RecoverOptions, checkpoint: Checkpoint): Promise<RecoveredLog> {

@@ -64,18 +64,16 @@ export interface ImageRules {
    * changed columns of an updated row.
    */
   readonly written?: WrittenColumnSet | undefined;
-  /** False for older event formats, in which a unique key does not substitute for a missing primary key. */
-  readonly knowsUniqueKeys?: boolean;
 }
 
 /** Returns the columns of a change's images. Changes with the same columns may share an event. */
 export function rowImageColumnsOf(table: TableFormat, change: RowChange, rules: ImageRules): RowImageColumns {
   const all = table.columns.map((_, i) => i);
-  const { image, written, knowsUniqueKeys = true } = rules;
+  const { image, written } = rules;
   if (image === 'full') return { before: all, after: all };
   const { before, after } = change;
   const primary = table.primaryKey.map(({ column }) => column);
-  const key = primary.length > 0 || !knowsUniqueKeys ? primary : (table.uniqueKey ?? []);
+  const key = primary.length > 0 ? primary : (table.uniqueKey ?? []);
   const identity = key.length > 0 ? key.toSorted((left, right) => left - right) : all;
   const imageColumns = (isRequired: (i: number) => boolean): readonly number[] =>
     all.filter((i) => isRequired(i) || (image === 'noblob' && !isBlobColumn(table.columns[i] as EventColumn)));

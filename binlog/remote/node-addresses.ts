@@ -3,17 +3,7 @@
  * shutdown.
  */
 
-import {
-  BASELINE_FEATURE_VERSION,
-  formatHas,
-  type Key,
-  type KeyRange,
-  keyOf,
-  keyToBytes,
-  NEWEST_EVENT_FORMAT,
-  NEWEST_FEATURE_VERSION,
-  prefixRange,
-} from '../../base/index.ts';
+import { type Key, type KeyRange, keyOf, keyToBytes, NEWEST_FEATURE_VERSION, prefixRange } from '../../base/index.ts';
 import { scanLatest } from '../../sql/index.ts';
 import type { Storage } from '../../tikv-lite/index.ts';
 
@@ -37,24 +27,20 @@ export async function nodeVersions(storage: Storage): Promise<ReadonlyMap<string
   );
 }
 
-/** Nodes up to 0.8.0 store their event format, or only their address. */
+/** Nodes up to 0.8.0 store no version, and some of them only their address. */
 function versionOf(value: Buffer): number {
   const text = value.toString();
-  if (!text.startsWith('{')) return 0;
-  const { eventFormat, featureVersion } = JSON.parse(text) as NodeRecord;
-  return featureVersion ?? (formatHas(eventFormat, 'logged-channels') ? BASELINE_FEATURE_VERSION : 0);
+  return (text.startsWith('{') ? (JSON.parse(text) as Partial<NodeRecord>).featureVersion : undefined) ?? 0;
 }
 
 interface NodeRecord {
-  /** Nodes up to 0.8.0 read this field. */
-  readonly eventFormat: number;
-  readonly featureVersion?: number;
+  readonly featureVersion: number;
 }
 
 /** Registers or unregisters a node, so that gateways can find it. */
 export async function announceNode(storage: Storage, address: string, isThere: boolean): Promise<void> {
   const transaction = storage.begin(await storage.currentTs(), { mode: 'optimistic', maxMemoryBytes: RECORD_BYTES });
-  const record: NodeRecord = { eventFormat: NEWEST_EVENT_FORMAT, featureVersion: NEWEST_FEATURE_VERSION };
+  const record: NodeRecord = { featureVersion: NEWEST_FEATURE_VERSION };
   if (isThere) transaction.put(nodeKey(address), Buffer.from(JSON.stringify(record)));
   else transaction.delete(nodeKey(address));
   await transaction.commit();

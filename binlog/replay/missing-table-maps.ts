@@ -14,5 +14,5 @@ export function missingTableMap(databases: readonly CatalogDatabase[], number: n
     [...tables.values()].filter(({ foreignKeys }) => foreignKeys.length > 0),
   );
   const table = children.map(({ id }) => schema.table(id)).find((child) => child?.number === number);
-  return table?.tableMapEvent('full', true).subarray(HEADER_BYTES, -CHECKSUM_BYTES);
+  return table?.tableMapEvent('full').subarray(HEADER_BYTES, -CHECKSUM_BYTES);
 }

@@ -3,7 +3,7 @@
  * meaning depends. Like MySQL, it regenerates some statements so that their text is self-contained.
  */
 
-import { formatHas, type Ts, tryOr } from '../../base/index.ts';
+import { type Ts, tryOr } from '../../base/index.ts';
 import {
   type AlterTable,
   type ColumnDefinition,
@@ -72,8 +72,8 @@ const KINDS_WITHOUT_XID: ReadonlySet<Statement['kind']> = new Set([
 ]);
 
 export interface DdlEventOptions {
-  /** The event format. In older formats, every statement has an XID. */
-  readonly eventFormat: number;
+  /** True from event format 9 on. */
+  readonly quotesNewKeywords: boolean;
   /** False if the statement had nothing to change. */
   readonly hasChanged: boolean;
   /** True for CREATE TABLE … SELECT, whose rows follow in the same transaction. */
@@ -96,8 +96,7 @@ export function ddlEvent(context: DdlContext, commitTs: Ts): DdlEvent {
   if (statement?.kind === 'alter-table' && hasOnlyExtensions(statement))
     return { event: undefined, renaming: undefined };
   // CREATE TABLE … SELECT on an existing table does nothing and is not logged.
-  const isExact = formatHas(context.eventFormat, 'mysql-events');
-  const isIdle = isExact && !context.hasChanged && statement?.kind === 'create-table';
+  const isIdle = !context.hasChanged && statement?.kind === 'create-table';
   if (isIdle && statement.as !== undefined) return { event: undefined, renaming: undefined };
   const renamed = statement?.kind === 'alter-table' ? renamingOf(statement, database) : undefined;
   const { collations, defaultCollation } = statusVariablesOf(session, charsetOf(session, text));
@@ -110,20 +109,15 @@ export function ddlEvent(context: DdlContext, commitTs: Ts): DdlEvent {
     collations,
     ddlXid: commitTs,
     defaultCollation,
-    ...(statement === undefined || isLegacyStoredProgramDdl(statement, context)
-      ? {}
-      : statementSpecificFields(statement, context)),
+    ...(statement === undefined ? {} : statementSpecificFields(statement, context)),
     ...(context.invoker === undefined ? {} : { invoker: accountOf(context.invoker) }),
     ...(context.usesClock === true && { timeZone: String(session['time_zone']), microseconds: microsecondsOf(job) }),
   };
-  const formed = isExact ? matchMysqlExactly(event, statement, context) : event;
-  const quoted = formatHas(context.eventFormat, 'quoted-new-keywords')
+  const formed = matchMysqlExactly(event, statement, context);
+  const quoted = context.quotesNewKeywords
     ? { ...formed, text: tryOr(formed.text, () => withNewlyReservedNamesQuoted(formed.text, parseSqlMode(sqlMode))) }
     : formed;
-  return {
-    event: formatHas(context.eventFormat, 'logged-time-zones') ? withReplayHints(quoted, statement, job) : quoted,
-    renaming: renamed,
-  };
+  return { event: withReplayHints(quoted, statement, job), renaming: renamed };
 }
 
 /** Adds what a replica or a restore needs for the same result, beyond what MySQL would log. */
@@ -146,11 +140,6 @@ function addsFullText(statement: Statement | undefined, { text }: QueryEvent): b
   return /^(create-table|alter-table|create-index)$/.test(statement?.kind ?? '') && /\bfulltext\b/i.test(text);
 }
 
-/** Returns whether the statement is about a stored program, for which older formats have no special handling. */
-function isLegacyStoredProgramDdl({ kind }: Statement, { eventFormat }: DdlEventOptions): boolean {
-  return !formatHas(eventFormat, 'logged-programs') && /^(?:create|alter|drop)-program$/.test(kind);
-}
-
 /** Adjusts the event to match MySQL 9.7 exactly. */
 function matchMysqlExactly(event: QueryEvent, statement: Statement | undefined, context: DdlContext): QueryEvent {
   const { ddlXid, ...rest } = event;
@@ -168,7 +157,6 @@ function matchMysqlExactly(event: QueryEvent, statement: Statement | undefined, 
   }
   const isNumbered =
     statement === undefined ||
-    isLegacyStoredProgramDdl(statement, context) ||
     (context.hasChanged ? isTransactional(statement, context) : !KINDS_WITHOUT_XID.has(statement.kind));
   // Without an XID, store the commit timestamp in a status variable that is irrelevant to the statement.
   return isNumbered ? { ...exact, ddlXid } : { ...exact, changedTables: ddlXid };

@@ -5,8 +5,8 @@
  */
 
 import { createHash } from 'node:crypto';
-import { eventFormatAt, FEATURES, formatHas, type Host, isHeapTight, memoized } from '../../base/index.ts';
-import { type ForeignKeyInfo, isCascading, physicalIds, type TableInfo, valueFormatterOf } from '../../engine/index.ts';
+import { type Host, isHeapTight, memoized } from '../../base/index.ts';
+import { type ForeignKeyInfo, physicalIds, type TableInfo, valueFormatterOf } from '../../engine/index.ts';
 import {
   type CatalogDatabase,
   decodeDatabase,
@@ -43,16 +43,11 @@ export class TrackedTable {
   readonly number: number;
   /** The column lists of full row images. */
   readonly allColumns: RowImageColumns;
-  /** True if a cascading foreign key action may change its rows. */
-  readonly isReachable: boolean;
-  /** The table's self-referencing foreign key with ON DELETE CASCADE, if any. */
-  readonly selfReference: ForeignKeyInfo | undefined;
   readonly hashScanRisks: HashScanRisks | undefined;
   /** False if the declared storage engine is non-transactional in MySQL. */
   readonly hasTransactions: boolean;
   readonly #schema: TrackedSchema;
   readonly #tableMapEvents: Partial<Record<RowMetadata, Buffer>> = {};
-  readonly #tableMapsWithUniqueKey: Partial<Record<RowMetadata, Buffer>> = {};
   #childForeignKeys: readonly ChildForeignKey[] | undefined;
   /** Null until it has been computed. */
   #tables: readonly string[] | undefined | null = null;
@@ -62,19 +57,12 @@ export class TrackedTable {
     this.database = database;
     this.info = info;
     this.format = tableFormat(database, info, schema.isForMariaDb);
-    this.rows = new StoredRowTranscoder(schema.hasJsonDefaults ? info : withoutJsonDefaults(info), this.format);
+    this.rows = new StoredRowTranscoder(info, this.format);
     this.hasTransactions = hasTransactionalEngine(info);
     this.number = tableMapIdOf(database, info);
     const all = this.format.columns.map((_, i) => i);
     this.allColumns = { before: all, after: all };
-    this.selfReference = info.foreignKeys.find(
-      ({ referencedDatabase, referencedTable, onDelete }) =>
-        referencedDatabase === database && referencedTable === info.name && onDelete === 'CASCADE',
-    );
     this.hashScanRisks = hashScanRisks(info, this.format);
-    this.isReachable = info.foreignKeys.some(
-      ({ onDelete, onUpdate }) => isCascading(onDelete) || isCascading(onUpdate),
-    );
   }
 
   /** Drops what was derived from the definitions of other tables. */
@@ -103,34 +91,19 @@ export class TrackedTable {
     return this.#tables;
   }
 
-  /**
-   * Returns the cached TABLE_MAP event, for `EventBuffer.appendEncodedEvent`. With `knowsUniqueKeys`, a unique key substitutes for
-   * a missing primary key.
-   */
-  tableMapEvent(metadata: RowMetadata, knowsUniqueKeys: boolean): Buffer {
-    const { primaryKey, uniqueKey = [] } = this.format;
-    const isReplaced = knowsUniqueKeys && primaryKey.length === 0 && uniqueKey.length > 0;
-    const maps = isReplaced ? this.#tableMapsWithUniqueKey : this.#tableMapEvents;
+  /** Returns the cached TABLE_MAP event, for `EventBuffer.appendEncodedEvent`. A unique key substitutes for a missing primary key. */
+  tableMapEvent(metadata: RowMetadata): Buffer {
+    const maps = this.#tableMapEvents;
     if (maps[metadata] === undefined) {
       const out = new EventBuffer(256);
-      const key = isReplaced ? uniqueKey.map((column) => ({ column, prefix: 0 })) : primaryKey;
-      const hasGeneratedKey = this.#schema.flagsGeneratedKeys && generatedKeyOf(this.info) !== undefined;
+      const { primaryKey, uniqueKey = [] } = this.format;
+      const key = primaryKey.length > 0 ? primaryKey : uniqueKey.map((column) => ({ column, prefix: 0 }));
+      const hasGeneratedKey = !this.#schema.isForMariaDb && generatedKeyOf(this.info) !== undefined;
       tableMap(out, EMPTY_ORIGIN, this.number, { ...this.format, primaryKey: key, hasGeneratedKey }, metadata);
       maps[metadata] = out.copy();
     }
     return maps[metadata];
   }
-}
-
-/**
- * Formats without 'normalized-statements' took the text of the value that older rows have in an added JSON column for the value itself.
- * The image is wrong, but every node has to write the same bytes until the format changes.
- */
-function withoutJsonDefaults(table: TableInfo): TableInfo {
-  const columns = table.columns.map((column) =>
-    column.type.class === 'json' && column.originDefault !== undefined ? { ...column, originDefault: 'null' } : column,
-  );
-  return { ...table, columns };
 }
 
 const NON_TRANSACTIONAL_ENGINES: ReadonlySet<string> = new Set(['myisam', 'memory', 'csv', 'archive']);
@@ -223,8 +196,6 @@ export class TrackedSchema {
   /** If true, tables are described with MariaDB's types. */
   readonly isForMariaDb: boolean;
 
-  #eventFormat = eventFormatAt(FEATURES['normalized-statements']);
-
   constructor(databases: Iterable<CatalogDatabase>, isForMariaDb = false) {
     this.isForMariaDb = isForMariaDb;
     for (const { info, tables } of databases) {
@@ -302,21 +273,6 @@ export class TrackedSchema {
   #lookUp(key: string): readonly TableInfo[] {
     const group = [...(this.#tablesByLookupKey.get(key) ?? [])];
     return group.sort((left, right) => left.position - right.position).map((known) => this.#infoOf(known));
-  }
-
-  get hasJsonDefaults(): boolean {
-    return formatHas(this.#eventFormat, 'normalized-statements');
-  }
-
-  get flagsGeneratedKeys(): boolean {
-    return formatHas(this.#eventFormat, 'logged-generated-keys') && !this.isForMariaDb;
-  }
-
-  /** Sets the event format for the tables that are looked up from now on. */
-  useFormat(eventFormat: number): void {
-    if (this.#eventFormat === eventFormat) return;
-    this.#eventFormat = eventFormat;
-    for (const known of this.#tables.values()) known.followed = undefined;
   }
 
   /**

@@ -4,7 +4,7 @@ import { type ForeignKeyInfo, isCascading } from '../../engine/index.ts';
 import type { ChangeKind } from '../format/rows-event.ts';
 import type { ChildForeignKey, TrackedTable } from './followed-schema.ts';
 
-export function actionOf({ foreignKey }: ChildForeignKey, kind: ChangeKind): ForeignKeyInfo['onDelete'] {
+function actionOf({ foreignKey }: ChildForeignKey, kind: ChangeKind): ForeignKeyInfo['onDelete'] {
   return kind === 'delete' ? foreignKey.onDelete : foreignKey.onUpdate;
 }
 
@@ -19,12 +19,12 @@ interface CascadeTarget {
 const MAX_CASCADE_PATHS = 256;
 
 /**
- * Returns the tables that cascading actions from `changed` may reach, in breadth-first order. With `byWays`, a table is
+ * Returns the tables that cascading actions from `changed` may reach, in breadth-first order. A table is
  * listed once per path. With `mayGo`, inserted rows count as deletes too, because they may have replaced others.
  */
 export function tablesReachedByCascade(
   changed: ReadonlyMap<TrackedTable, ChangeKind>,
-  { byWays, mayGo }: { readonly byWays: boolean; readonly mayGo: boolean },
+  { mayGo }: { readonly mayGo: boolean },
 ): TrackedTable[] {
   const reached: TrackedTable[] = [];
   for (const [root, change] of changed) {
@@ -33,9 +33,9 @@ export function tablesReachedByCascade(
     const seen = new Set([root]);
     const queue: CascadeTarget[] = [{ table: root, kind, path: [root] }];
     for (const at of queue) {
-      for (const child of byWays ? sortedByName(at.table.children) : at.table.children) {
+      for (const child of sortedByName(at.table.children)) {
         const { table } = child;
-        const isKnown = byWays && queue.length < MAX_CASCADE_PATHS ? at.path.includes(table) : seen.has(table);
+        const isKnown = queue.length < MAX_CASCADE_PATHS ? at.path.includes(table) : seen.has(table);
         if (!isCascading(actionOf(child, at.kind)) || isKnown) continue;
         seen.add(table);
         reached.push(table);

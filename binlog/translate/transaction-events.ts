@@ -26,7 +26,6 @@ import type { RowMetadata } from '../format/table-metadata.ts';
 import { SpillableEventChunks } from './entry-pieces.ts';
 import type { TrackedTable } from './followed-schema.ts';
 import { RowsEventSplitter } from './hash-scan.ts';
-import { type CascadeCandidateRow, cascadeCandidateOf, InferredCascades } from './inferred-cascades.ts';
 import { tablesReachedByCascade } from './reached-tables.ts';
 import { OPTION } from './status-variables.ts';
 import { endTransaction, type StatusVariables, type TransactionFrame, uncachedFrame } from './transaction-frame.ts';
@@ -96,24 +95,16 @@ interface OpenEvent {
   readonly table: TrackedTable;
   readonly images: RowImageColumns;
   readonly firstRowAt: number;
-  /** The event's first row, until it is known whether a self-referencing foreign key deleted it (`selfReference`). */
-  undecided: CascadeCandidateRow | undefined;
 }
 
 export interface TransactionMetadata {
   readonly origin: EventOrigin;
   readonly metadata: RowMetadata;
-  /** True if the events must match MySQL 9.7 exactly, which older event formats do not. */
-  readonly isExact: boolean;
-  /** True if a unique key substitutes for a missing primary key, which it does not in older event formats. */
-  readonly knowsUniqueKeys: boolean;
-  /** False in older event formats, whose changes do not say whether they are cascaded. */
-  readonly hasRecordedCascades: boolean;
   /**
-   * False in older event formats. If true, events end where a replica must not reorder the rows (`hash-scan.ts`), and an
-   * insert that names no column gets a full image, because an empty one would not show how many rows there are.
+   * False if a release up to 0.8.0 made the changes, and did not record which are cascaded. A replica then applies all of
+   * them without foreign key checks, so that it does not cascade again.
    */
-  readonly keepsRowsApart: boolean;
+  readonly hasRecordedCascades: boolean;
   frameOf(order: number): TransactionFrame;
 }
 
@@ -128,7 +119,6 @@ export class TransactionEvents {
   #settings: { readonly statement: number; readonly settings: StatementSettings } | undefined;
   #statement: OpenStatement | undefined;
   #event: OpenEvent | undefined;
-  readonly #inferredCascades: InferredCascades | undefined;
   #eventSplitter: RowsEventSplitter | undefined;
   /** True if a changed table is transactional in MySQL. */
   #hasTransactionalTable = false;
@@ -141,7 +131,6 @@ export class TransactionEvents {
   /** `out` must be empty and is used exclusively until `finish`. `frameOf` is called for the first change. */
   constructor(out: EventBuffer, temporaryFiles: TemporaryFiles, facts: TransactionMetadata) {
     this.#metadata = facts;
-    this.#inferredCascades = facts.hasRecordedCascades ? undefined : new InferredCascades(facts.isExact);
     this.#out = out;
     this.#eventChunks = new SpillableEventChunks(temporaryFiles);
   }
@@ -178,22 +167,18 @@ export class TransactionEvents {
     if (this.timeZone !== undefined) this.#logTimeZone(order, this.timeZone);
     const number = statementNumberOf(order);
     if (this.#statement?.number !== number) this.#beginStatement(number, order);
-    if (change.isCascaded === true && this.#inferredCascades === undefined) this.#flagFirstEvent(order);
+    if (change.isCascaded === true) this.#flagFirstEvent(order);
     const kind = change.before === undefined ? 'write' : change.after === undefined ? 'delete' : 'update';
     if (this.#needsNewEvent(table, change)) this.#closeEvent();
     const { rowImage: image = 'full', written } = this.#statement?.settings ?? DEFAULT_SETTINGS;
     if (image === 'full') this.#writeFullRowImage(table, kind, change);
-    else
-      this.#writePartialRowImage(table, kind, change, {
-        image,
-        written: written?.of(table, kind),
-        knowsUniqueKeys: this.#metadata.knowsUniqueKeys,
-      });
-    if (this.#inferredCascades === undefined) this.#recordCascadeCause(table, kind, change);
+    else this.#writePartialRowImage(table, kind, change, { image, written: written?.of(table, kind) });
+    this.#recordCascadeCause(table, kind, change);
   }
 
+  /** Events end where a replica must not reorder the rows (`hash-scan.ts`). */
   #needsNewEvent({ hashScanRisks, rows }: TrackedTable, { beforeKey, before, afterKey, after }: StoredChange): boolean {
-    if (hashScanRisks === undefined || before === undefined || !this.#metadata.keepsRowsApart) return false;
+    if (hashScanRisks === undefined || before === undefined) return false;
     this.#eventSplitter ??= new RowsEventSplitter();
     const old = rows.read(beforeKey, before);
     return this.#eventSplitter.needsNewEvent(hashScanRisks, old, after && rows.read(afterKey, after));
@@ -232,13 +217,13 @@ export class TransactionEvents {
     const { beforeKey, before, afterKey, after } = change;
     let event = this.#event;
     if (event === undefined || event.table !== table || event.kind !== kind || event.images !== table.allColumns)
-      event = this.#openEvent(table, kind, table.allColumns, change);
+      event = this.#openEvent(table, kind, table.allColumns);
     const out = this.#out;
     const at = out.length;
     if (change.beforeValues !== undefined) writeImage(out, table.format, table.allColumns.before, change.beforeValues);
     else if (before !== undefined) table.rows.write(out, beforeKey, before);
     if (after !== undefined) table.rows.write(out, afterKey, after);
-    if (at > event.firstRowAt) this.#handleSubsequentRow(event, at, change);
+    this.#moveRowIfEventIsFull(event, at);
   }
 
   #writePartialRowImage(table: TrackedTable, kind: ChangeKind, change: StoredChange, rules: ImageRules): void {
@@ -246,52 +231,31 @@ export class TransactionEvents {
     const old = before === undefined ? null : table.rows.read(beforeKey, before);
     const next = after === undefined ? null : table.rows.read(afterKey, after);
     const named = rowImageColumnsOf(table.format, { before: old, after: next }, rules);
-    const images = this.#metadata.keepsRowsApart && old === null && named.after.length === 0 ? table.allColumns : named;
+    // An empty image would not show how many rows there are.
+    const images = old === null && named.after.length === 0 ? table.allColumns : named;
     let event = this.#event;
     if (event === undefined || event.table !== table || event.kind !== kind || !hasSameColumns(event.images, images))
-      event = this.#openEvent(table, kind, images, change);
+      event = this.#openEvent(table, kind, images);
     const out = this.#out;
     const at = out.length;
     if (old !== null) writeImage(out, table.format, images.before, old);
     if (next !== null) writeImage(out, table.format, images.after, next);
-    if (at > event.firstRowAt) this.#handleSubsequentRow(event, at, change);
+    this.#moveRowIfEventIsFull(event, at);
   }
 
-  /** Handles a row that is not the first of its event. The row starts at offset `at`. */
-  #handleSubsequentRow(event: OpenEvent, at: number, change: StoredChange): void {
-    if (this.#out.length - event.start - HEADER_BYTES > MAX_ROWS_EVENT_BYTES)
-      this.#moveRowToNewEvent(event, at, change);
-    else if (event.undecided !== undefined) this.#confirmCascade(event, change);
-  }
-
-  /** Moves the row at offset `at` to a new event, because it makes its event too large. */
-  #moveRowToNewEvent({ table, kind, images }: OpenEvent, at: number, change: StoredChange): void {
+  /** Moves the row at offset `at` to a new event if it makes its event too large and is not the only one. */
+  #moveRowIfEventIsFull({ table, kind, images, start, firstRowAt }: OpenEvent, at: number): void {
     const out = this.#out;
+    if (at <= firstRowAt || out.length - start - HEADER_BYTES <= MAX_ROWS_EVENT_BYTES) return;
     const row = out.copy(at);
     out.moveTo(at);
-    this.#openEvent(table, kind, images, change, true);
+    this.#openEvent(table, kind, images);
     out.bytes(row);
-  }
-
-  #confirmCascade(event: OpenEvent, change: StoredChange): void {
-    if (event.undecided?.goesWith(change) !== true) return;
-    event.undecided = undefined;
-    this.#out.setFlagsAt(event.start + ROWS_FLAGS_OFFSET, ROWS_FLAG.noForeignKeyChecks);
   }
 
   // ---- events -------------------------------------------------------------------------------------------------------------
 
-  /**
-   * Starts a rows event with the change `first`. `isGoingOn` means that it continues the previous event, which reached
-   * the size limit.
-   */
-  #openEvent(
-    table: TrackedTable,
-    kind: ChangeKind,
-    images: RowImageColumns,
-    first: StoredChange,
-    isGoingOn = false,
-  ): OpenEvent {
+  #openEvent(table: TrackedTable, kind: ChangeKind, images: RowImageColumns): OpenEvent {
     const out = this.#out;
     this.#closeEvent();
     if (out.length > CHUNK_BYTES) this.#flushEvents();
@@ -304,12 +268,7 @@ export class TransactionEvents {
     }
     const start = out.length;
     beginRows(out, this.#metadata.origin, kind, table.number, table.format, images, statement.flags);
-    const undecided =
-      kind === 'delete' && this.#inferredCascades !== undefined ? cascadeCandidateOf(table, first) : undefined;
-    this.#event = { start, kind, table, images, firstRowAt: out.length, undecided };
-    if (!isGoingOn) this.#inferredCascades?.flagEventsCausedBy(out, table, kind, first);
-    if (this.#inferredCascades?.note(table, kind, start, isGoingOn) === false)
-      recordChangedTable(statement, table, kind);
+    this.#event = { start, kind, table, images, firstRowAt: out.length };
     return this.#event;
   }
 
@@ -322,13 +281,13 @@ export class TransactionEvents {
   #beginStatement(number: number, order: number): void {
     this.#endStatement();
     const settings = this.#settings?.statement === number ? this.#settings.settings : DEFAULT_SETTINGS;
-    const { skipsForeignKeys, skipsUniqueKeys, text } = settings;
+    const { skipsUniqueKeys, text } = settings;
+    const skipsForeignKeys = settings.skipsForeignKeys === true || !this.#metadata.hasRecordedCascades;
     const flags =
-      (skipsForeignKeys === true ? ROWS_FLAG.noForeignKeyChecks : 0) |
+      (skipsForeignKeys ? ROWS_FLAG.noForeignKeyChecks : 0) |
       (skipsUniqueKeys === true ? ROWS_FLAG.relaxedUniqueChecks : 0);
     const options =
-      (skipsForeignKeys === true ? OPTION.noForeignKeyChecks : 0) |
-      (skipsUniqueKeys === true ? OPTION.relaxedUniqueChecks : 0);
+      (skipsForeignKeys ? OPTION.noForeignKeyChecks : 0) | (skipsUniqueKeys === true ? OPTION.relaxedUniqueChecks : 0);
     this.begin(order);
     if (this.#out.length > CHUNK_BYTES) this.#flushEvents();
     if (text !== undefined) rowsQuery(this.#out, this.#metadata.origin, text);
@@ -353,13 +312,8 @@ export class TransactionEvents {
     const out = this.#out;
     this.#closeEvent();
     out.setFlagsAt(event.start + ROWS_FLAGS_OFFSET, ROWS_FLAG.statementEnd);
-    for (const { table, kind } of this.#inferredCascades?.takeDirectChanges() ?? [])
-      recordChangedTable(statement, table, kind);
     const { changed } = statement;
-    const reached = tablesReachedByCascade(changed, {
-      byWays: this.#metadata.isExact,
-      mayGo: statement.settings.replaces === true,
-    });
+    const reached = tablesReachedByCascade(changed, { mayGo: statement.settings.replaces === true });
     // A cascade that returns to a table may go on to others, which the paths above do not include.
     for (const table of statement.cascaded ?? [])
       if (!changed.has(table) && !reached.includes(table)) reached.push(table);
@@ -380,8 +334,8 @@ export class TransactionEvents {
   }
 
   #writeTableMap(out: EventBuffer, table: TrackedTable): void {
-    const { metadata, knowsUniqueKeys, origin } = this.#metadata;
-    out.appendEncodedEvent(table.tableMapEvent(metadata, knowsUniqueKeys), origin);
+    const { metadata, origin } = this.#metadata;
+    out.appendEncodedEvent(table.tableMapEvent(metadata), origin);
   }
 
   #tableMapEventsOf(tables: readonly TrackedTable[], isNearForeignKey: boolean): Buffer {
@@ -438,7 +392,6 @@ export class TransactionEvents {
       statement.place = this.#eventChunks.addReplaceable(out.copy(statement.mapsAt, statement.mapsEnd));
       passed = statement.mapsEnd;
     }
-    this.#inferredCascades?.flagUndecided(out);
     this.#eventChunks.add(out.copy(passed));
     out.clear();
   }
@@ -451,7 +404,7 @@ export class TransactionEvents {
   /** Writes the commit event and returns the chunks, which the caller then owns. */
   finish(commitTs: Ts): SpillableEventChunks {
     this.#endStatement();
-    const isPlain = this.#metadata.isExact && this.#hasRows && !this.#hasTransactionalTable;
+    const isPlain = this.#hasRows && !this.#hasTransactionalTable;
     endTransaction(this.#out, this.#metadata.origin, this.begin(0), commitTs, isPlain);
     this.#eventChunks.add(this.#out.copy());
     this.#out.clear();

@@ -22,19 +22,6 @@ import { statusVariablesOf } from './status-variables.ts';
 /** The session variables of a QUERY event. */
 export type StatusVariables = Omit<QueryEvent, 'text' | 'database'>;
 
-/** utf8mb4_general_ci. */
-const UTF8MB4_GENERAL_CI = 45;
-
-/** The variables that older event formats use for every session. */
-const LEGACY_VARIABLES: StatusVariables = {
-  threadId: 0,
-  options: 0,
-  // The default sql_mode: ONLY_FULL_GROUP_BY, STRICT_TRANS_TABLES, NO_ZERO_IN_DATE and so on.
-  sqlMode: 1_168_113_696n,
-  collations: [UTF8MB4_GENERAL_CI, UTF8MB4_GENERAL_CI, UTF8MB4_GENERAL_CI],
-  defaultCollation: 255,
-};
-
 export interface TransactionFrame {
   readonly session: StatusVariables;
   /** The first event, for `EventBuffer.appendEncodedEvent`. */
@@ -51,8 +38,6 @@ export function uncachedFrame(session: StatusVariables, branch?: XaMetadataRecor
   query(out, { seconds: 0, serverId: 0 }, { ...session, database: '', text, flags: EVENT_FLAG.suppressUse });
   return { session, first: out.copy(), branch, end: branch && statusVariablesOf(branch.settings) };
 }
-
-export const LEGACY_FRAME = uncachedFrame(LEGACY_VARIABLES);
 
 function xaBranchOf({ gtrid, bqual, formatId, isOnePhase }: XaMetadataRecord): XaBranch {
   return { formatId, gtrid: Buffer.from(gtrid, 'latin1'), bqual: Buffer.from(bqual, 'latin1'), isOnePhase };

@@ -7,7 +7,7 @@
  */
 
 import {
-  formatHas,
+  BASELINE_EVENT_FORMAT,
   type Host,
   type Key,
   physicalMsOf,
@@ -31,6 +31,7 @@ import {
   decodeBinlogSettings,
   decodeBinlogStart,
   decodeRecord,
+  hasRetiredEventFormat,
   hasTimeZoneDependentRules,
   type SecondaryBinlog,
   type SessionSettings,
@@ -63,7 +64,6 @@ import type { LogEntry, TranslatedTransaction } from './log-entry.ts';
 import { type EntryBuilder, type RecoveryStep, recoveryEntries } from './recovered-objects.ts';
 import { type StatementSettings, type StoredChange, TransactionEvents } from './transaction-events.ts';
 import {
-  LEGACY_FRAME,
   type StatusVariables,
   type TransactionFrame,
   TransactionFrameCache,
@@ -192,7 +192,8 @@ class TranslationState {
   rotates = false;
   start: BinlogStart | undefined;
   readonly #context: TranslationContext;
-  readonly #eventFormat: number;
+  /** The settings in effect before the transaction. */
+  readonly #formerSettings: BinlogSettings;
   #writeSet = new WriteSet();
   #events: TransactionEvents | undefined;
   #transactionMetadata: MetadataRecord<'transaction'> | undefined;
@@ -229,13 +230,7 @@ class TranslationState {
     this.transaction = transaction;
     this.#context = parts;
     this.settings = settings;
-    this.#eventFormat = settings.eventFormat ?? 1;
-    parts.schema.useFormat(this.#eventFormat);
-  }
-
-  /** Returns whether the event format matches MySQL 9.7 exactly, which older formats do not. */
-  #matchesMysqlExactly(): boolean {
-    return formatHas(this.#eventFormat, 'mysql-events');
+    this.#formerSettings = settings;
   }
 
   #origin(): EventOrigin {
@@ -264,18 +259,14 @@ class TranslationState {
     return new TransactionEvents(out, this.#context.temporaryFiles, {
       origin: this.#origin(),
       metadata: this.settings.rowMetadata,
-      isExact: this.#matchesMysqlExactly(),
-      knowsUniqueKeys: formatHas(this.#eventFormat, 'written-columns'),
       hasRecordedCascades:
-        formatHas(this.#eventFormat, 'recorded-cascades') &&
+        !hasRetiredEventFormat(this.#formerSettings) &&
         (this.#xaBranch === undefined || this.#xaBranch.recordsCascades === true),
-      keepsRowsApart: formatHas(this.#eventFormat, 'recorded-cascades'),
       frameOf: (order) => this.#frameOf(order, branch()),
     });
   }
 
   #frameOf(order: number, branch: XaMetadataRecord | undefined): TransactionFrame {
-    if (!this.#matchesMysqlExactly()) return LEGACY_FRAME;
     const frame = this.#context.sessions.of(settingsIdOf(order));
     if (this.#session === undefined && branch === undefined) return frame;
     return uncachedFrame(this.#session ?? frame.session, branch);
@@ -319,7 +310,7 @@ class TranslationState {
     if (note.kind === 'begin') this.#session ??= this.#context.sessions.statusVariablesFor(note.settings);
     if (note.kind === 'xa') this.#xaBranch = note;
     if (note.kind === 'cascade') this.#lastCascadedWriteNumber = note.lastOrder;
-    if (note.kind === 'zone' && formatHas(this.#eventFormat, 'logged-time-zones')) this.#timeZone = note.name;
+    if (note.kind === 'zone') this.#timeZone = note.name;
     if (this.isUnlogged) return;
     if (note.kind === 'definition' || note.kind === 'rows') this.steps.push(note);
     if (note.kind === 'statement') {
@@ -331,12 +322,13 @@ class TranslationState {
     else if (/^(savepoint|release|rollback)\b/i.test(note.text)) {
       // The rows before the statement may belong to another stream.
       if (this.#events !== undefined || this.#context.form?.part === undefined)
-        this.events.query(order, note.database ?? '', note.text, this.#sessionOf(note));
+        this.events.query(
+          order,
+          note.database ?? '',
+          note.text,
+          this.#context.sessions.statusVariablesFor(note.variables ?? {}),
+        );
     } else this.#statement = note;
-  }
-
-  #sessionOf({ variables = {} }: MetadataRecord<'query'>): StatusVariables | undefined {
-    return this.#matchesMysqlExactly() ? this.#context.sessions.statusVariablesFor(variables) : undefined;
   }
 
   /** Handles the first row of another table, or a key that is not a row. */
@@ -371,7 +363,7 @@ class TranslationState {
     const isNew = this.definitions.some(({ definition: own, value, isKnown }) => {
       return own.kind === 'table' && own.id === id && value !== undefined && !isKnown;
     });
-    if (!isNew || !formatHas(this.#eventFormat, 'written-columns')) return undefined;
+    if (!isNew) return undefined;
     this.#context.schema.apply(this.definitions);
     this.hasOwnRows = true;
     return this.logBulkLoadDdl() ? this.#context.schema.table(id) : undefined;
@@ -418,11 +410,7 @@ class TranslationState {
       return;
     }
     const change = { beforeKey, before, afterKey, after, isCascaded: order <= this.#lastCascadedWriteNumber };
-    if (
-      this.#matchesMysqlExactly() &&
-      !table.hasTransactions &&
-      (this.#xaBranch === undefined || formatHas(this.#eventFormat, 'normalized-statements'))
-    ) {
+    if (!table.hasTransactions) {
       // A replica could not roll these rows back.
       if (this.#xaBranch?.isRolledBack !== true) this.#addNonTransactional(order, table, change);
       return;
@@ -433,8 +421,7 @@ class TranslationState {
   }
 
   #settingsOf({ locked, given = {}, inserts = false, ...rest }: MetadataRecord<'statement'>): StatementSettings {
-    const written = formatHas(this.#eventFormat, 'written-columns') ? new WrittenColumns(given, inserts) : undefined;
-    const note = { ...rest, written };
+    const note = { ...rest, written: new WrittenColumns(given, inserts) };
     if (locked === undefined) return note;
     const tables = locked.flatMap((id) => this.#context.schema.table(id) ?? []);
     return { ...note, tables: tables.filter((table) => table.hasTransactions && this.includesTable(table)) };
@@ -446,9 +433,11 @@ class TranslationState {
       this.#finishNonTransactional();
       const events = this.#newEvents(new EventBuffer(), () => undefined);
       // A replica refuses a statement that maps tables with and without transactions (1785).
-      const mapped = formatHas(this.#eventFormat, 'normalized-statements') ? { tables: undefined } : {};
       if (this.#settings !== undefined)
-        events.setStatementSettings(this.#settings.order, { ...this.#settingsOf(this.#settings.note), ...mapped });
+        events.setStatementSettings(this.#settings.order, {
+          ...this.#settingsOf(this.#settings.note),
+          tables: undefined,
+        });
       events.timeZone = this.#timeZone;
       this.#nonTransactionalStatement = { statement, events };
     }
@@ -485,9 +474,10 @@ class TranslationState {
     const end = entry && this.#xaCompletionEntry();
     const entries = [...this.#finishedEntries, entry, ...this.#closingEntries].filter((each) => each !== undefined);
     // The GTID that the client chose can be used for only one binlog transaction.
-    const keepsGtid = (i: number): boolean =>
-      !formatHas(this.#eventFormat, 'normalized-statements') || i === entries.length - 1;
-    return [...entries.map((each, i) => (keepsGtid(i) ? each : { ...each, gtid: undefined })), ...(end ? [end] : [])];
+    return [
+      ...entries.map((each, i) => (i === entries.length - 1 ? each : { ...each, gtid: undefined })),
+      ...(end ? [end] : []),
+    ];
   }
 
   /** Returns the main entry: everything that is not logged as a separate transaction. */
@@ -498,8 +488,7 @@ class TranslationState {
     if (job !== undefined && !this.#hasLoggedDdlJob) {
       this.#transactionMetadata ??= transactionMetadataOf(job);
       // A replicated statement keeps its text, so it needs the time zone wherever its normalized form might.
-      const usesClock = formatHas(this.#eventFormat, 'logged-time-zones') && job.logged !== undefined;
-      const formed = this.#schemaChangeEvent(job, { usesClock });
+      const formed = this.#schemaChangeEvent(job, { usesClock: job.logged !== undefined });
       if (!this.isUnlogged && formed !== undefined) return this.#statementEntry(formed, job);
     }
     const statement = this.#statement;
@@ -516,7 +505,13 @@ class TranslationState {
   }
 
   #ddlEvent(record: StatementRecord, options?: Partial<DdlEventOptions>): DdlEvent {
-    const context = { schema: this.#context.schema, eventFormat: this.#eventFormat, hasChanged: true, ...options };
+    const { eventFormat = BASELINE_EVENT_FORMAT } = this.#formerSettings;
+    const context = {
+      schema: this.#context.schema,
+      quotesNewKeywords: eventFormat > BASELINE_EVENT_FORMAT,
+      hasChanged: true,
+      ...options,
+    };
     const database = String(record.session['database'] ?? '');
     return ddlEvent({ ...context, job: record, database }, this.transaction.commitTs);
   }
@@ -537,7 +532,7 @@ class TranslationState {
   /** Returns the separate transaction that commits or rolls back a prepared XA transaction. */
   #xaCompletionEntry(): LogEntry | undefined {
     const branch = this.#xaBranch;
-    if (!this.#matchesMysqlExactly() || branch === undefined || branch.isOnePhase) return undefined;
+    if (branch === undefined || branch.isOnePhase) return undefined;
     const session = this.#context.sessions.statusVariablesFor(branch.settings);
     const event = xaCompletionEvent(branch, session, this.transaction.commitTs);
     return { ...this.#statementEntry(event), gtid: gtidOf(branch.endedAs) };
@@ -551,12 +546,11 @@ class TranslationState {
     if (this.isUnlogged) return false;
     if (this.#hasLoggedDdlJob) return true;
     const logged = this.#rewrittenDdlOf(job);
-    const logsTimeZones = formatHas(this.#eventFormat, 'logged-time-zones');
     const table = this.#context.schema.tableNamed(job.database, job.table);
     // A replica computes the generated columns of the rows, and sql_mode affects their values.
-    if (logsTimeZones && logged?.hasRows === true && table?.columns.some(({ generated }) => generated !== undefined))
+    if (logged?.hasRows === true && table?.columns.some(({ generated }) => generated !== undefined))
       this.#session = this.#context.sessions.statusVariablesFor({ sql_mode: String(job.session['sql_mode']) });
-    if (logsTimeZones && table !== undefined && hasTimeZoneDependentRules(table)) {
+    if (table !== undefined && hasTimeZoneDependentRules(table)) {
       this.#timeZone = String(job.session['time_zone']);
       this.events.timeZone = this.#timeZone;
     }
@@ -569,7 +563,7 @@ class TranslationState {
   #rewrittenDdlOf(job: DdlJob | undefined): BinlogRewrite | undefined {
     // MySQL has run a replicated statement as it is. Its one GTID could not cover several normalized statements.
     if (job?.replicated !== undefined && transactionMetadataOf(job)?.gtid !== undefined) return undefined;
-    return formatHas(this.#eventFormat, 'normalized-statements') ? job?.logged : undefined;
+    return job?.logged;
   }
 
   /** Returns the table whose rows are all logged after the job's statements, under the name that those give it. */
@@ -593,10 +587,7 @@ class TranslationState {
       ...job.session,
       ...(sqlMode === undefined ? {} : { sql_mode: sqlMode }),
       // Rows of other tables may refer to the table while it lacks its final rows.
-      ...(hasRows === true ? { foreign_key_checks: 0 } : {}),
-      ...(skipsForeignKeys === true && formatHas(this.#eventFormat, 'logged-time-zones')
-        ? { foreign_key_checks: 0 }
-        : {}),
+      ...(hasRows === true || skipsForeignKeys === true ? { foreign_key_checks: 0 } : {}),
     };
     for (const [i, text] of [...statements, ...(updates?.closing ?? [])].entries()) {
       const record = { ...job, query: text, session };

@@ -17,6 +17,7 @@ import type { ClientOptions } from '../cluster-clients.ts';
 import { addressText, parseAddress } from '../cluster-options.ts';
 import { addMemberService } from '../members/member-service.ts';
 import type { LocalClusterMember } from '../members/own-report.ts';
+import { addReleaseService } from '../roles/earlier-releases.ts';
 import { healthFailure } from '../status/health-check.ts';
 import { exportMetric } from '../status/metric-definitions.ts';
 import { MetricHistory } from '../status/metric-history.ts';
@@ -82,6 +83,7 @@ export class RoleServer {
       electionTimeoutMs,
       stallGraceMs: (peer) => (probe?.isStalled(peer) === true ? graceMs : 0),
     };
+    addReleaseService(this.grpc);
     addMemberService(this.grpc, () => [...this.#members].map((describe) => describe()));
   }
 
@@ -106,6 +108,12 @@ export class RoleServer {
   get statusAddress(): string {
     const { status, advertisedHost: host = status.host } = this.#description.listeners;
     return status.port === 0 ? '' : addressText({ host, port: status.port });
+  }
+
+  /** False for a node whose directory lock covers its whole cluster: a former single server, or local nodes without `--addr`. */
+  mayHaveRemotePeers(wasSingleServer: boolean): boolean {
+    const { peers } = this.#description;
+    return peers.kind !== 'nodes' || (!wasSingleServer && peers.machine?.isInCluster !== false);
   }
 
   /** A gateway reports the CPU and memory of the process. */

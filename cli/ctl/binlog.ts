@@ -56,7 +56,7 @@ async function compareOn(nodes: BinlogNodes, node: string): Promise<readonly Che
     }
   } catch (error) {
     if (!(error instanceof RpcError)) throw error;
-    return failed(error.code === 'unimplemented' ? 'it runs a version that cannot compare binlogs' : error.message);
+    return failed(error.message);
   }
 }
 

@@ -14,9 +14,15 @@ import {
   ResourceStack,
   realEnv,
   realOutsideFiles,
+  refuseHeldUpgrade,
   withResource,
 } from '../../base/index.ts';
-import { listFileNames, refuseForeignDirectory, refuseNodeDirectory } from '../../tikv-lite/index.ts';
+import {
+  listFileNames,
+  readStoreIdentity,
+  refuseForeignDirectory,
+  refuseNodeDirectory,
+} from '../../tikv-lite/index.ts';
 import { planEnrollment } from '../access/enrollment.ts';
 import { readSecurity } from '../certificates/cluster-security.ts';
 import { lockDirectory, parseAddress } from '../cluster-options.ts';
@@ -103,6 +109,8 @@ export interface PlannedServer {
 export async function checkStart({ config, layout, topology, plans, drainPlans }: PlannedServer): Promise<void> {
   const { init, socket, 'secure-file-priv': secureFolder } = config.server;
   await checkDirectory(layout, topology);
+  if (config.server['hold-upgrade'])
+    refuseHeldUpgrade(layout.directory, await readStoreIdentity(realEnv.disk, layout.directory));
   await requireFreePorts([...storePorts(config, plans), ...clientPorts(config, plans, topology)]);
   await requireFreePorts(storePorts(config, drainPlans));
   if ((await readSecurity(realEnv, config)) === undefined)

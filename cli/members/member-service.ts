@@ -72,7 +72,7 @@ export async function pdMemberReports(links: MemberClients, request: DetailReque
   return Promise.all((await pdMembers(links)).map((member) => reportOf(links, member, request)));
 }
 
-/** Asks the nodes that have sent `reports` about their gateways. Nodes that are starting, or of earlier versions, are left out. */
+/** Asks the nodes that have sent `reports` about their gateways. Nodes that are starting are left out. */
 export async function nodeGatewayReports(
   links: MemberClients,
   reports: readonly MemberReport[],
@@ -114,7 +114,7 @@ async function stores({ pd }: MemberClients): Promise<readonly ListedMember[]> {
   }));
 }
 
-/** An older version of PD does not support the request, and has no columnar nodes. */
+/** Returns none while PD is unreachable. */
 async function columnarNodes({ pd, storage }: MemberClients): Promise<readonly ListedMember[]> {
   const nodes = await withColumnarNodeList(pd, storage)
     .ask({ kind: 'columnar-nodes' })
@@ -152,7 +152,7 @@ async function reportOf(
     const { report } = await channel.client(memberinfo.MemberInfoDefinition).report(request, { timeoutMs: TIMEOUT_MS });
     return { ...(JSON.parse(report) as MemberReport), instance: place.instance };
   } catch (error) {
-    // The process is down, or runs a version without this service.
+    // The process is down, or is TiKV's and lacks this service.
     logger.debug({ err: error, address: place.instance }, 'failed to get the report of a cluster member');
     const isDown = !(error instanceof RpcError && error.code === 'unimplemented');
     const { type, instance, statusAddress = '' } = place;

@@ -154,7 +154,7 @@ export class Discovery {
     } catch (error) {
       if (!(error instanceof RpcError) || error.code !== 'unimplemented') throw error;
       throw new ConfigError(
-        `--join ${peer}: this is not a node or a PD member that accepts nodes. A cluster of an earlier release must be upgraded first, and TiKV works only with separate roles`,
+        `--join ${peer}: this is not a node or a PD member that accepts nodes. A cluster of a release before 0.19.0 must be upgraded first, and TiKV works only with separate roles`,
       );
     }
   }

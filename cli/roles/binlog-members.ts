@@ -17,25 +17,24 @@ import type { GrpcPdClient } from '../../pd/rpc/index.ts';
 import { migrateRecords, readActiveVersion } from '../../sql/index.ts';
 import { noticeTriggeredTask, type Storage } from '../../tikv-lite/index.ts';
 import type { StorageAccess } from '../cluster-clients.ts';
+import { binlogBarrierOf, binlogNodesIn } from './binlog-barriers.ts';
 
 /** The renewal interval and the lifetime of a node's GC barrier. */
 const GC_BARRIER_RENEW_MS = 10_000;
 const GC_BARRIER_TTL_SECONDS = 24 * 3600;
 /** How often the active feature version is read during an upgrade, if there are no change notices. */
 const FORMAT_UPGRADE_POLL_MS = 1000;
-/** The prefix of a barrier's name, which is followed by the node's address. */
-const GC_BARRIER_PREFIX = 'shoal-binlog ';
 
 /** Stops GC where it is, unless the node has a barrier. A former single server has none until its binlog is open. */
 export async function setBinlogGcBarrier(pd: GrpcPdClient, address: string): Promise<void> {
-  const name = `${GC_BARRIER_PREFIX}${address}`;
+  const name = binlogBarrierOf(address);
   if (!(await pd.gcBarriers()).includes(name))
     await pd.setGcBarrier(name, (await pd.getGcState()).txnSafePoint, GC_BARRIER_TTL_SECONDS);
 }
 
 /** Removes a node for good, so that neither GC nor an upgrade waits for it. Returns false if there is no such node. */
 export async function removeBinlogNode(pd: GrpcPdClient, storage: Storage, address: string): Promise<boolean> {
-  const name = `${GC_BARRIER_PREFIX}${address}`;
+  const name = binlogBarrierOf(address);
   if (!(await pd.gcBarriers()).includes(name) && !(await nodeVersions(storage)).has(address)) return false;
   await announceNode(storage, address, false);
   await pd.deleteGcBarrier(name);
@@ -47,10 +46,7 @@ export async function removeBinlogNode(pd: GrpcPdClient, storage: Storage, addre
  * the oldest barrier, so there the nodes that have registered and not shut down cleanly are added.
  */
 export async function expectedBinlogNodes({ pd, storage }: StorageAccess): Promise<readonly string[]> {
-  const names = await pd.gcBarriers();
-  const holders = names
-    .filter((name) => name.startsWith(GC_BARRIER_PREFIX))
-    .map((name) => name.slice(GC_BARRIER_PREFIX.length));
+  const holders = binlogNodesIn(await pd.gcBarriers());
   return storage.isTikv === true ? [...new Set([...holders, ...(await nodeVersions(storage)).keys()])] : holders;
 }
 
@@ -71,10 +67,10 @@ export function startGcBarrierRenewal(cluster: StorageAccess, address: string, n
     round: async () => {
       // A node that has lost its history needs no old versions. It gives up its barrier, so that other nodes in the
       // same state do not wait for it.
-      if (node.hasLostHistory) await pd.setGcBarrier(`${GC_BARRIER_PREFIX}${address}`, await storage.currentTs(), 1);
+      if (node.hasLostHistory) await pd.setGcBarrier(binlogBarrierOf(address), await storage.currentTs(), 1);
       // Until a node has opened its files, it does not know what it needs, and keeps the barrier of its last run.
       else if (node.neededAfter !== NO_TS || (await pd.getGcState()).txnSafePoint === NO_TS)
-        await pd.setGcBarrier(`${GC_BARRIER_PREFIX}${address}`, node.neededAfter, GC_BARRIER_TTL_SECONDS);
+        await pd.setGcBarrier(binlogBarrierOf(address), node.neededAfter, GC_BARRIER_TTL_SECONDS);
     },
     failed: (error) => logger.warn({ err: error }, 'failed to renew the GC barrier of the binlog; will retry'),
   });

@@ -1,8 +1,8 @@
 /** The connection to PD and the stores, which the gateway, the binlog node and the columnar node of a process share. */
 
-import { ResourceStack, recoverWith, withTimeout } from '../../base/index.ts';
+import { BASELINE_FEATURE_VERSION, ResourceStack, recoverWith, withTimeout } from '../../base/index.ts';
 import { GrpcPdClient } from '../../pd/rpc/index.ts';
-import { refuseRetiredGateways } from '../../sql/index.ts';
+import { adoptBaselineVersion, migrateRecords } from '../../sql/index.ts';
 import {
   type ChangeFeed,
   GARBAGE_COLLECTION,
@@ -13,8 +13,10 @@ import { GrpcStoreClient, openGrpcFeed } from '../../tikv-lite/server/index.ts';
 import type { Assembly } from '../assembly/assembly.ts';
 import type { ProcessContext } from '../assembly/process.ts';
 import type { StorageAccess } from '../cluster-clients.ts';
+import { expectedBinlogNodes } from './binlog-members.ts';
 import { ClusterHistory } from './cluster-history.ts';
 import { detectTikv } from './detect-tikv.ts';
+import { refuseEarlierReleases } from './earlier-releases.ts';
 
 /** The limit for deregistering, which needs other nodes. They may be stopping too. */
 const DEREGISTER_TIMEOUT_MS = 4000;
@@ -80,8 +82,10 @@ export async function connectCluster(assembly: Assembly): Promise<ClusterConnect
     }),
   );
   await waitUntilStorageReady({ ...links, storage });
-  // A gateway checks the others when it registers.
-  if (!hasGateway) await refuseRetiredGateways(links, storage);
+  const refuseOthers = async (): Promise<void> =>
+    refuseEarlierReleases(links, await expectedBinlogNodes({ ...links, storage }));
+  await adoptBaselineVersion({ ...links, storage, refuseOthers });
+  await migrateRecords({ ...links, storage, featureVersion: BASELINE_FEATURE_VERSION });
   const history = opened.add(await ClusterHistory.open({ ...links, storage }));
   const feed = openGrpcFeed({ ...links, storage, ownStore: own?.node });
   return assembly.provide('cluster', { ...links, stores, storage, history, feed });

@@ -5,7 +5,7 @@ import { callOnce, debugpb, kvrpcpb, RpcError } from '../../base/rpc/index.ts';
 import { PdError, type StoreDescriptor } from '../../pd/index.ts';
 import { hasShoalData, hasTidbData } from '../../sql/index.ts';
 import { hasTikvStores, TransactionError, waitUntilStorageReady } from '../../tikv-lite/index.ts';
-import { refuseRetiredStores } from '../../tikv-lite/server/index.ts';
+import { refuseRetiredCluster } from '../../tikv-lite/server/index.ts';
 import { type PdAccess, withStorage } from '../cluster-clients.ts';
 
 const { V1, V1TTL } = kvrpcpb.APIVersion;
@@ -73,7 +73,7 @@ async function detectDataOwners(links: PdAccess): Promise<{ readonly isTidb: boo
  */
 export async function detectTikv(links: PdAccess): Promise<boolean> {
   if (!(await hasTikvStores(links))) {
-    await refuseRetiredStores(links);
+    await refuseRetiredCluster(links);
     return false;
   }
   links.pd.spaceTimestamps(TIMESTAMP_GAP);

@@ -18,8 +18,6 @@ function membershipOptions(
   const { membership, record: former } = assembly.need('node');
   const { pdMember } = membership;
   const machine = peers.kind === 'nodes' ? peers.machine : undefined;
-  // In releases up to 0.15, `--stores` refuses a directory that has a record.
-  const mayRollBack = config.server['hold-upgrade'] && machine?.isInCluster === false && former === undefined;
   const formerAddresses = former === undefined ? [] : [former.address];
   if (machine !== undefined && former === undefined && pdMember !== undefined)
     formerAddresses.push(...unrecordedBinlogAddresses(config, pdMember.self.address));
@@ -27,7 +25,7 @@ function membershipOptions(
     directory: directories.binlog,
     formerAddresses,
     mayJoinPd: machine?.isFirst !== false,
-    saveRecord: async (record) => (mayRollBack ? undefined : writeRecord(env.disk, directories.data, record)),
+    saveRecord: (record) => writeRecord(env.disk, directories.data, record),
   };
 }
 

@@ -1,6 +1,6 @@
 /** The role 'node-pd', with which a node begins: it locks the directory, and finds, creates or resumes the cluster. */
 
-import { assert, randomHex } from '../../base/index.ts';
+import { assert, randomHex, refuseHeldUpgrade } from '../../base/index.ts';
 import type { Assembly, Role } from '../assembly/assembly.ts';
 import type { Peers } from '../assembly/description.ts';
 import type { OpenedRole } from '../assembly/process.ts';
@@ -59,6 +59,7 @@ async function openNodePd(assembly: Assembly): Promise<OpenedRole> {
   const server = assembly.need('server');
   const { advertisedAddress: address } = server;
   const { claimed, ...state } = await claimNodeDirectory(process.env, directories, opened);
+  if (process.config.server['hold-upgrade']) refuseHeldUpgrade(directories.data, claimed.identity);
   const membership = opened.add(new Membership(server, directories.pd));
   const discovery = new Discovery(server, randomHex(process.env.random, 16));
   await server.listen(opened);

@@ -1,12 +1,14 @@
 /** The role 'pd': one member of the placement driver (PD). A node opens its member with the same code. */
 
-import { ConfigError, type Env, Metrics, MIN_KEY, pause, type ResourceStack } from '../../base/index.ts';
+import { ConfigError, type Env, Metrics, MIN_KEY, pause, type ResourceStack, withResource } from '../../base/index.ts';
 import { NO_PD_LEADER } from '../../dashboard/index.ts';
 import { type ClusterHealth, type PlacementDriver, REGION_FAULTS, STORE_CONDITIONS } from '../../pd/index.ts';
 import {
   addReplicatedService,
   fetchRebuildReports,
+  formerCluster,
   GrpcMemberTransport,
+  GrpcPdClient,
   isKnownMember,
   joinGroup,
   type Member,
@@ -14,9 +16,11 @@ import {
   parseInitialCluster,
   ReplicatedPd,
   type ReplicatedPdOptions,
+  readMemberMoves,
   rebuildStateFromStores,
   verifyMemberDirectory,
 } from '../../pd/rpc/index.ts';
+import { refuseRetiredCluster } from '../../tikv-lite/server/index.ts';
 import type { Assembly, Role } from '../assembly/assembly.ts';
 import type { OpenedRole } from '../assembly/process.ts';
 import { reportOf } from '../assembly/process-status.ts';
@@ -27,6 +31,8 @@ import { scheduleOf } from '../schedule-options.ts';
 import { registerHealthMetric } from '../status/health-metric.ts';
 import { exportMetric, exportMetrics } from '../status/metric-definitions.ts';
 import type { StatusSource } from '../status/status-server.ts';
+import { binlogNodesIn } from './binlog-barriers.ts';
+import { refuseEarlierReleases } from './earlier-releases.ts';
 
 const MAX_SHOWN_REGIONS = 1000;
 const REGION_SCAN_LIMIT = 100_000;
@@ -135,7 +141,13 @@ function bootstrapModeOf({ process, links, advertisedAddress: address }: RoleSer
       throw new ConfigError(
         'pd: set either initial-cluster (for a new cluster) or join (for an existing one), not both',
       );
-    return { kind: 'join', join: () => joinGroup({ endpoints, name, address, ...links }) };
+    const join = async (): Promise<Member> => {
+      await withResource(await GrpcPdClient.connect({ ...links, endpoints }), (pd) =>
+        refuseRetiredCluster({ ...links, pd }),
+      );
+      return joinGroup({ endpoints, name, address, ...links });
+    };
+    return { kind: 'join', join };
   }
   const members = parseInitialCluster(group === '' ? `${name}=${address}` : group);
   const self = members.find((member) => member.name === name);
@@ -158,7 +170,12 @@ export async function openPdComponent(
   const { directory, beginning } = place;
   opened.add(await lockDirectory(env.disk, directory), (lock) => lock.release());
   // Taking the kernel lock writes files, so a damaged directory is refused before that.
-  await verifyMemberDirectory(env.disk, directory, beginning);
+  const stored = await verifyMemberDirectory(env.disk, directory, beginning);
+  const former = formerCluster(stored, await readMemberMoves(env.disk, directory));
+  if (former !== undefined && server.mayHaveRemotePeers(stored.lone !== undefined)) {
+    const addresses = [...former.addresses, ...binlogNodesIn(former.gcBarriers), ...config.pd['recover-from']];
+    await refuseEarlierReleases(links, addresses);
+  }
   opened.add(await lockInKernel(env, directory), (lock) => lock.release());
   const clusterId = (): bigint => server.cluster?.clusterId ?? 0n;
   const connect: ReplicatedPdOptions['connect'] = (addressOf) =>

@@ -55,8 +55,7 @@ export type TrafficTotal = readonly [tableId: number, indexId: number, keysRead:
 export interface HeatSnapshot {
   readonly atMs: number;
   readonly intervalMs: number;
-  /** Absent in the reports of earlier versions. */
-  readonly totals?: readonly TrafficTotal[];
+  readonly totals: readonly TrafficTotal[];
   /** The bins of a table or index add up to its total, unless no key of that kind of load was sampled. */
   readonly parts: readonly TableOrIndexHeat[];
 }

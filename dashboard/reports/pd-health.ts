@@ -21,7 +21,7 @@ export interface PdHealth {
   /** Without tombstones. While PD does not respond, these are the stores that it listed last. */
   readonly stores: readonly StoreSummary[];
   readonly problems: readonly Problem[];
-  /** False if PD does not respond, or cannot report problems because it is TiKV's or of an earlier version. */
+  /** False if PD does not respond, or cannot report problems because it is TiKV's. */
   readonly isAssessed: boolean;
 }
 
@@ -83,9 +83,9 @@ export class PdObserver {
   }
 }
 
-/** TiKV's PD has no administration API, and an earlier version of Shoal calls an unknown request invalid. */
+/** TiKV's PD has no administration API. */
 function ignoreUnsupported(error: unknown): undefined {
-  if (error instanceof PdError && (error.kind === 'unsupported' || error.kind === 'invalid-value')) return undefined;
+  if (error instanceof PdError && error.kind === 'unsupported') return undefined;
   throw error;
 }
 

@@ -129,7 +129,7 @@ export function heatMapOf(
     });
   for (const { atMs, intervalMs, totals, parts } of stores.flatMap(({ rounds }) => rounds)) {
     const period = { fromMs: atMs - intervalMs, toMs: atMs };
-    if (totals === undefined || period.toMs <= axis.startMs || period.fromMs >= endMs) continue;
+    if (period.toMs <= axis.startMs || period.fromMs >= endMs) continue;
     for (const [tableId, indexId, reads, writes] of totals) {
       const [whole, part] = talliesOf(tableId, indexId);
       whole.load.add(period, reads, writes);
@@ -141,9 +141,7 @@ export function heatMapOf(
     [...tallies.values()].filter(({ title }) => title.table !== '' && matchesFilter(filter, title.table, title.index));
   const loads = matching(tables);
   const isLate = ({ state, rounds }: StoreHistory): boolean =>
-    state === 'current'
-      ? rounds.slice(-1).some(({ atMs, totals }) => atMs < endMs || totals === undefined)
-      : state === 'silent';
+    state === 'current' ? rounds.slice(-1).some(({ atMs }) => atMs < endMs) : state === 'silent';
   return {
     ...axis,
     unreported: stores.filter(isLate).map(({ address }) => address),

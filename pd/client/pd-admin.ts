@@ -3,10 +3,9 @@
  * SQL statements and system tables all use this API.
  */
 
-import { BASELINE_FEATURE_VERSION, type ProcessVersion } from '../../base/index.ts';
+import type { ProcessVersion } from '../../base/index.ts';
 import type { ClusterHealth } from '../health/cluster-problems.ts';
 import type { RegionFault } from '../health/region-faults.ts';
-import { PdError } from '../protocol/messages.ts';
 import type { PeerDescriptor, RegionEpoch, StoreDescriptor } from '../protocol/meta.ts';
 import type { RecoveryRecord } from '../protocol/recovery-record.ts';
 import type { StoreFault } from '../protocol/store-trouble.ts';
@@ -176,15 +175,4 @@ export type AdminResponse<Kind extends AdminRequest['kind']> = Kind extends keyo
 export interface PdAdmin {
   /** Rejects with PdError. */
   ask<Question extends AdminRequest>(question: Question): Promise<AdminResponse<Question['kind']>>;
-}
-
-/** Asks for the feature versions. A PD that does not know the request is at the baseline. Rejects with PdError. */
-export async function fetchFeatures(pd: PdAdmin): Promise<FeatureVersionResponse> {
-  try {
-    return await pd.ask({ kind: 'features' });
-  } catch (error) {
-    if (!(error instanceof PdError) || (error.kind !== 'unsupported' && error.kind !== 'invalid-value')) throw error;
-    const version = BASELINE_FEATURE_VERSION;
-    return { activeVersion: version, processes: [{ process: 'the PD leader', version }] };
-  }
 }

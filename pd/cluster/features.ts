@@ -14,12 +14,9 @@ import {
 import { PdError } from '../protocol/messages.ts';
 import type { StoreDescriptor } from '../protocol/meta.ts';
 
-/** The feature versions of stores up to Shoal 0.8.0, which announced a number from 1 to 4, or none. */
-const EARLIER_STORE_VERSIONS: readonly number[] = [10, 12, 13, 14, BASELINE_FEATURE_VERSION];
-
 interface FeatureVersionState {
   readonly stores: ReadonlyMap<StoreId, StoreDescriptor>;
-  /** Undefined until a version above the baseline is activated. */
+  /** Undefined, or below the baseline, until the first store of a release from 0.19.0 on has registered. */
   readonly featureVersion?: number | undefined;
 }
 
@@ -29,19 +26,15 @@ export function withFeatureVersion(tikvVersion: string, featureVersion: number):
 }
 
 function storeFeatureVersion({ version }: StoreDescriptor): number {
-  const announced = Number(/\+shoal\.(\d+)$/.exec(version)?.[1] ?? 0);
-  return EARLIER_STORE_VERSIONS[announced] ?? announced;
+  return Number(/\+shoal\.(\d+)$/.exec(version)?.[1] ?? 0);
 }
 
-export function storeName({ storeId, address }: StoreDescriptor): string {
+function storeName({ storeId, address }: StoreDescriptor): string {
   return `store ${storeId} at ${address}`;
 }
 
-/**
- * Returns whether a store from before 0.8.0 has registered the descriptor. TiKV announces no version either, and neither
- * do the descriptors of a rebuilt PD, which have no start time.
- */
-export function isRetiredStore(store: StoreDescriptor): boolean {
+/** TiKV announces no version, and neither do the descriptors of a rebuilt PD, which have no start time. */
+function isRetiredStore(store: StoreDescriptor): boolean {
   return (
     store.tikvBuild === undefined && store.startedAtMs > 0 && storeFeatureVersion(store) < BASELINE_FEATURE_VERSION
   );
@@ -55,7 +48,7 @@ export function storeVersions(stores: Iterable<StoreDescriptor>): readonly Proce
 }
 
 export function activeVersionOf({ featureVersion }: FeatureVersionState): number {
-  return featureVersion ?? BASELINE_FEATURE_VERSION;
+  return Math.max(featureVersion ?? 0, BASELINE_FEATURE_VERSION);
 }
 
 /** Activates `version` if it is newer than the active one, and all stores and PD `members` support it. */
@@ -65,15 +58,20 @@ export function withActiveVersion<State extends FeatureVersionState>(
   members: readonly ProcessVersion[],
 ): State {
   const isSupported = version <= commonVersion([...members, ...storeVersions(state.stores.values())]);
-  const isNewer = version > (state.featureVersion ?? BASELINE_FEATURE_VERSION);
+  const isNewer = version >= BASELINE_FEATURE_VERSION && version > (state.featureVersion ?? 0);
   return isSupported && isNewer ? { ...state, featureVersion: version } : state;
 }
 
-/** Throws PdError 'incompatible-version' if the store does not support the active version. */
-export function checkStoreVersion({ featureVersion = 0 }: FeatureVersionState, store: StoreDescriptor): void {
+/**
+ * Returns the state in which the store may register. Older data is raised to the baseline, whatever the records of its
+ * stopped stores say. Throws PdError 'incompatible-version' if the store does not support the active version.
+ */
+export function admitStore<State extends FeatureVersionState>(state: State, store: StoreDescriptor): State {
+  const { featureVersion = 0 } = state;
   if (isRetiredStore(store)) throw new PdError('incompatible-version', whyRetired([storeName(store)]));
   const version = storeFeatureVersion(store);
-  if (version >= featureVersion) return;
+  if (version >= activeVersionOf(state)) return { ...state, featureVersion: activeVersionOf(state) };
+  if (version >= featureVersion) return state;
   throw new PdError(
     'incompatible-version',
     `store ${store.storeId} supports feature version ${version}, but the cluster has version ${featureVersion}; start a newer release of Shoal`,

@@ -8,7 +8,16 @@
  */
 
 import { crc32 } from 'node:zlib';
-import { assert, ConfigError, type Disk, DiskError, type Env, pause, whyTooNew } from '../../base/index.ts';
+import {
+  assert,
+  BASELINE_FEATURE_VERSION,
+  ConfigError,
+  type Disk,
+  DiskError,
+  type Env,
+  pause,
+  whyTooNew,
+} from '../../base/index.ts';
 import { EMPTY_CONF_STATE } from '../../raft/index.ts';
 import { readTsoUpperBound } from '../server/local-oracle.ts';
 import { verifyStandaloneDirectory } from '../server/verify-standalone.ts';
@@ -25,9 +34,9 @@ import { replayJournalState, safetyGapLeftMs } from './rebuild.ts';
 import { encodeMap, type MapChange, type SharedMap, withChange } from './shared-map.ts';
 import { encodePdState, memberAddition, tsoBoundChange } from './shared-state.ts';
 
-/** The format of a member file with a feature version. Releases that know no feature versions refuse it. */
+/** Format 1 has no feature version. Releases that know no feature versions refuse this one. */
 export const FORMAT = 2;
-const BASELINE_FORMAT_VERSION = 1;
+const OLDEST_FORMAT = 1;
 
 interface MemberRecord extends Member {
   readonly format: number;
@@ -35,7 +44,7 @@ interface MemberRecord extends Member {
   readonly source?: string | undefined;
   /** The CRC-32 of the id, the name and the address. Earlier versions write none. */
   readonly checksum?: number | undefined;
-  /** The active feature version that this member has learned, once it is above the baseline. */
+  /** The active feature version that this member has learned. */
   readonly featureVersion?: number | undefined;
 }
 
@@ -73,7 +82,7 @@ export interface OpenedMember {
   readonly rounds: readonly JournalRecord[];
 }
 
-interface StoredMember extends OpenedJournal {
+export interface StoredMember extends OpenedJournal {
   /** The state of a standalone PD that has not moved into the journal yet. */
   readonly lone: DurableState | undefined;
   readonly record: MemberRecord | undefined;
@@ -136,7 +145,8 @@ export async function openMember(
   const initialize = async (self: Member, first: JournalRecord, source?: string): Promise<OpenedMember> => {
     await journal.rotate(first);
     await writeRecord(disk, directory, {
-      format: BASELINE_FORMAT_VERSION,
+      format: FORMAT,
+      featureVersion: BASELINE_FEATURE_VERSION,
       ...self,
       source,
       checksum: checksumOf(self),
@@ -153,6 +163,7 @@ export async function openMember(
     return await initialize(self, firstJournalRecord([self], rebuilt), source);
   }
   if (lone === undefined && record !== undefined) {
+    await recordFeatureVersion(disk, directory, BASELINE_FEATURE_VERSION);
     await markStateMoved(disk, statePath);
     return { self: memberOf(record), journal, rounds };
   }
@@ -229,7 +240,7 @@ async function readRecord(disk: Disk, path: string): Promise<MemberRecord | unde
       whyTooNew('it', featureVersion) ??
       (format > FORMAT ? `it has format ${format}, this version reads ${FORMAT}` : undefined);
     if (tooNew !== undefined) throw new IncompatibleFileError(`${problem}: ${tooNew}`);
-    if (format === FORMAT || format === BASELINE_FORMAT_VERSION) return record;
+    if (format === FORMAT || format === OLDEST_FORMAT) return record;
     throw new RangeError('it has no valid format number');
   } catch (error) {
     throw error instanceof IncompatibleFileError ? error : new DiskError('EIO', `${problem}: ${String(error)}`);

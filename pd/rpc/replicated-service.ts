@@ -3,7 +3,7 @@
  * members.
  */
 
-import { BASELINE_FEATURE_VERSION, NO_TS, pause, version } from '../../base/index.ts';
+import { BASELINE_FEATURE_VERSION, NO_TS, pause, version, whyRetired } from '../../base/index.ts';
 import {
   addHealthService,
   etcdserverpb,
@@ -99,9 +99,11 @@ function receiveMemberMessages(
       stream.cancel(new RpcError('failed-precondition', reason));
       return;
     }
-    const supported = featureVersion === 0 ? BASELINE_FEATURE_VERSION : featureVersion;
-    if (supported < member.featureVersion) {
-      const reason = `the cluster has feature version ${member.featureVersion}, but the sender supports only ${supported}; start a newer release of Shoal`;
+    if (featureVersion < Math.max(member.featureVersion, BASELINE_FEATURE_VERSION)) {
+      const reason =
+        featureVersion < BASELINE_FEATURE_VERSION
+          ? whyRetired([`PD member at ${address}`])
+          : `the cluster has feature version ${member.featureVersion}, but the sender supports only ${featureVersion}; start a newer release of Shoal`;
       stream.cancel(new RpcError('failed-precondition', reason));
       return;
     }
@@ -114,7 +116,7 @@ function receiveMemberMessages(
         isFull: health.isFull,
         clocks: health.wallMs === undefined ? undefined : { wallMs: health.wallMs, groupMs: health.groupMs },
       },
-      supported,
+      featureVersion,
     );
   });
   stream.onEnd(() => stream.cancel(new RpcError('cancelled', 'the sending PD member closed the stream')));

@@ -23,7 +23,7 @@ import {
   type Ts,
   type ValueOrPromise,
 } from '../../base/index.ts';
-import { checkStoreVersion, storeVersions, withActiveVersion } from '../cluster/features.ts';
+import { admitStore, storeVersions, withActiveVersion } from '../cluster/features.ts';
 import {
   advanceGcSafePoint,
   advanceTxnSafePoint,
@@ -267,9 +267,9 @@ export class PlacementDriver {
     this.#ids.skipTo(store.storeId + 1);
     const started = { ...store, lastHeartbeatMs: 0 };
     const change = (state: DurableState): DurableState => {
-      checkStoreVersion(state, store);
+      const admitted = admitStore(state, store);
       const stores = withRegisteredStore(state.stores, started, (former) => this.#checkAddressTakeover(former, store));
-      return { ...state, stores };
+      return { ...admitted, stores };
     };
     await withRetryableWriteErrors(() =>
       this.#stateKeeper.change(change).catch((error: unknown) => {

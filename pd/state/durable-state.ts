@@ -25,9 +25,9 @@ import type { RuleGroups } from '../schedule/rules/placement-rule.ts';
 import { groupJson, groupsOfRecord, type RuleGroupJson } from '../schedule/rules/rule-json.ts';
 import type { Settings } from '../schedule/settings.ts';
 
-/** The format of a state with a feature version. Releases that know no feature versions refuse it. */
+/** Releases that know no feature versions refuse this format. */
 export const FORMAT = 3;
-const BASELINE_FORMAT = 1;
+const OLDEST_FORMAT = 1;
 /** The format of the marker file that is left when the state moves into a PD group. It has no other content. */
 export const MOVED_MARKER_FORMAT = 2;
 const MOVED_MARKER_CONTENTS = Buffer.from(`{ "format": ${MOVED_MARKER_FORMAT} }\n`);
@@ -52,7 +52,7 @@ export interface DurableState {
   readonly recovery?: RecoveryRecord | undefined;
   /** The addresses of the columnar nodes; see `columnar-nodes.ts`. */
   readonly columnarNodes?: readonly string[] | undefined;
-  /** The active feature version, once it is above the baseline; see `cluster/features.ts`. */
+  /** The active feature version; see `cluster/features.ts`. */
   readonly featureVersion?: number | undefined;
 }
 
@@ -162,8 +162,7 @@ export function recordOf(state: DurableState): StateRecord {
 
 function encodeState(state: DurableState): Uint8Array {
   const rules = [...state.rules.values()].map(groupJson);
-  const format = state.featureVersion === undefined ? BASELINE_FORMAT : FORMAT;
-  const text = JSON.stringify({ format, ...recordOf(state), rules }, undefined, 1).slice(0, -'\n}'.length);
+  const text = JSON.stringify({ format: FORMAT, ...recordOf(state), rules }, undefined, 1).slice(0, -'\n}'.length);
   return Buffer.from(`${text},\n "checksum": "${checksumOf(text)}"\n}\n`);
 }
 
@@ -247,7 +246,7 @@ function decodeState(bytes: Uint8Array, path: string): DurableState {
 
 function whyIncompatible({ format, featureVersion }: StateRecord & { readonly format: number }): string | undefined {
   if (format === MOVED_MARKER_FORMAT) return 'the directory now belongs to a PD group; start it with `shoal pd`';
-  if (typeof format !== 'number' || format < BASELINE_FORMAT) throw new RangeError('it has no valid format number');
+  if (typeof format !== 'number' || format < OLDEST_FORMAT) throw new RangeError('it has no valid format number');
   return format > FORMAT ? `it has format ${format}, this version reads ${FORMAT}` : whyTooNew('it', featureVersion);
 }
 

@@ -5,7 +5,7 @@
 
 import { type KeyRange, MIN_KEY, rangesOverlap } from '../../base/index.ts';
 import { indexRanges, Json, type JsonNode, recordRanges, type TableInfo, type TimeZone } from '../../engine/index.ts';
-import { FLOW_KINDS, type HotRegionResponse, PdError, type StoreBalanceScores } from '../../pd/index.ts';
+import { FLOW_KINDS, type StoreBalanceScores } from '../../pd/index.ts';
 import type { ClusterView, RegionStatus, StoreStatus } from '../../tikv-lite/index.ts';
 import { capabilitiesOf } from '../metadata/storage-capabilities.ts';
 import { sqlErrorOfPd } from '../session/cluster/pd-errors.ts';
@@ -89,7 +89,7 @@ async function regionStatus(cluster: ClusterView, context: VirtualContext): Prom
 
 /** A region that holds parts of several tables has a row for each. */
 async function hotRegions(cluster: ClusterView, context: VirtualContext): Promise<VirtualRow[]> {
-  const found = await Promise.all(FLOW_KINDS.map((flow) => hotRegionsByFlow(cluster, flow)));
+  const found = await Promise.all(FLOW_KINDS.map((flow) => cluster.ask({ kind: 'hot-regions', flow })));
   if (found.every((regions) => regions.length === 0)) return [];
   const parts = allTableAndIndexRanges(context);
   const keys = new Map(
@@ -109,19 +109,6 @@ async function hotRegions(cluster: ClusterView, context: VirtualContext): Promis
       }));
     }),
   );
-}
-
-/** Returns no regions if PD is of an earlier version that does not support the request. */
-async function hotRegionsByFlow(
-  cluster: ClusterView,
-  flow: (typeof FLOW_KINDS)[number],
-): Promise<readonly HotRegionResponse[]> {
-  try {
-    return await cluster.ask({ kind: 'hot-regions', flow });
-  } catch (error) {
-    if (error instanceof PdError && error.kind === 'invalid-value') return [];
-    throw error;
-  }
 }
 
 function tableAndIndexRanges(database: string, table: TableInfo): TableOrIndexRange[] {

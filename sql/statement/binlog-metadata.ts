@@ -56,12 +56,6 @@ export interface LoggedSession {
    * are defaults.
    */
   sessionMetadata(usesTimeZone: boolean): SessionMetadata | undefined;
-  /** Whether the binlog format uses `StatementMetadata.locked`. */
-  readonly tellsLocked: boolean;
-  /** Whether the binlog format uses `given` and `replaces`. */
-  readonly tellsWrites: boolean;
-  /** Whether a row changed by a cascade is logged before the rows that it cascades to in turn. */
-  readonly putsParentsFirst: boolean;
 }
 
 export interface ChangeMetadata {

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { BackedUpSchema, containsExtendedSchema, rangesOfObjects, showCreateTable } from '../../sql/index.ts';
+import { BackedUpSchema, rangesOfObjects, showCreateTable } from '../../sql/index.ts';
 import { scanAll } from '../../sql/metadata/range-scans.ts';
 import { openTwoGateways } from '../sql/gateways/two-gateways.ts';
 
@@ -24,26 +24,4 @@ test('a backed-up table has its old definition if an ALTER TABLE was still runni
   const table = new BackedUpSchema(pairs.flat()).databases.get('d')?.tables.get('t');
   assert.ok(table !== undefined);
   assert.deepEqual([showCreateTable('d', table, 1n), table.job, table.indexes.length], [definition, undefined, 1]);
-});
-
-test('a whole-cluster backup needs the newer backup format while ALTER TABLE is adding a global index or VECTOR column', async (t) => {
-  const { world, a, close } = await openTwoGateways();
-  t.after(close);
-  const session = a.session();
-  await session.query('CREATE DATABASE d');
-  for (const [action, isExtended] of [
-    ['ADD w INT', false],
-    ['ADD w VECTOR', true],
-    ['ADD KEY (v) GLOBAL', true],
-  ] as const) {
-    await session.query('CREATE TABLE d.t (id INT PRIMARY KEY, v INT) PARTITION BY HASH (id) PARTITIONS 2');
-    await session.query(`INSERT INTO d.t VALUES ${Array.from({ length: 1100 }, (_, i) => `(${i}, ${i})`).join()}`);
-    const altered = session.start(`ALTER TABLE d.t MODIFY v INT NOT NULL, ${action}`);
-    await world.run(5000, () => a.layer.catalog.snapshot().table('d', 't')?.job !== undefined);
-    const snapshot = a.storage.snapshot(await world.settle(Promise.resolve(a.storage.currentTs())));
-    await world.settle(altered);
-    assert.equal(await world.settle(containsExtendedSchema(snapshot, undefined)), isExtended, action);
-    assert.equal(await world.settle(containsExtendedSchema(snapshot, [{ database: 'd' }])), false, action);
-    await session.query('DROP TABLE d.t');
-  }
 });

@@ -55,10 +55,10 @@ test('a file that is changed, truncated, reordered or renamed fails authenticati
 test('a delayed append by a former writer does not truncate an encrypted file, and appends do not break open readers', async () => {
   const disk = await diskWithKeys();
   const [former, current] = [await open(disk), await open(disk)];
-  await former.extend('log', 0, [Buffer.from('a')]);
+  await former.append('log', 0, [Buffer.from('a')]);
   const reader = await former.open('log');
-  await current.extend('log', 1, [Buffer.from('bcd')]);
-  await former.extend('log', 1, [Buffer.from('b')]);
+  await current.append('log', 1, [Buffer.from('bcd')]);
+  await former.append('log', 1, [Buffer.from('b')]);
   assert.deepEqual([String(await reader?.read(0, 9)), String(await current.get('log'))], ['a', 'abcd']);
 });
 

@@ -60,17 +60,15 @@ for (const name of ['directory', 'plain', 'encrypted'])
     assert.deepEqual(await server.rows('SELECT v FROM d.later ORDER BY id'), [...expected, 'new']);
   });
 
-test('until the upgrade is finished, the binlog backup keeps the format of earlier versions', async (context) => {
-  const bucket = new MockBucket();
-  const endpoint = await serve(context, (request) => bucket.respond(request));
-  await using server = await openBackedServer(realEnv.disk, '22222222-2222-2222-2222-222222222222', undefined, 29);
-  await run(
-    server,
-    `BACKUP LOGS TO 's3://bucket/b?endpoint=${endpoint}&access-key=a&secret-access-key=b'`,
-    'CREATE DATABASE d',
-    'STOP BACKUP LOGS',
-  );
-  const keys = [...bucket.objects.keys()];
-  assert.match(String(bucket.objects.get(keys.find((key) => key.endsWith('/shipped.json')) ?? '')), /^\{"format":1,/);
-  assert.ok(keys.some((key) => key.endsWith('/binlog.000001/0000000000000000')));
-});
+for (const name of ['plain', 'encrypted'])
+  test(`a binlog file that version 0.18.0 began in the ${name} bucket is continued in chunks`, async (context) => {
+    const bucket = await loadBucket();
+    const endpoint = await serve(context, (request) => bucket.respond(request));
+    const url = `s3://bucket/${name}?endpoint=${endpoint}&access-key=a&secret-access-key=b`;
+    const open = () => openTarget(realEnv, url, name === 'encrypted' ? join(files, 'backup.key') : undefined);
+    const target = await open();
+    const path = `log/${(await target.list('log'))[0]}/binlog.000001`;
+    const old = (await target.get(path)) ?? assert.fail();
+    await target.append(path, old.length - 10, [old.subarray(-10), Buffer.from('more')]);
+    assert.deepEqual(await (await open()).get(path), Buffer.concat([old, Buffer.from('more')]));
+  });

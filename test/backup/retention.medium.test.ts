@@ -17,9 +17,9 @@ const OTHER_UUID = '99999999-2222-4333-8444-555555555555';
 const FULL = "BACKUP DATABASE * TO '/b'";
 const PURGE = "PURGE BACKUPS FROM '/b' RETENTION = '36h'";
 
-async function open(context: TestContext, featureVersion?: number) {
+async function open(context: TestContext) {
   const [disk, store] = [new MemoryDisk(), await openMemoryStore()];
-  const source = await openBackedServer(disk, UUID, store, featureVersion);
+  const source = await openBackedServer(disk, UUID, store);
   context.after(() => source[Symbol.asyncDispose]());
   await run(
     source,
@@ -95,19 +95,16 @@ test('compressed and uncompressed backups build on each other', async (context) 
   );
   const shapes = (await verifyTarget(target)).copies.map(({ format, bytes }) => [format, bytes < 50_000]);
   assert.deepEqual(shapes, [
-    [1, false],
-    [6, true],
-    [6, true],
+    [7, false],
+    [7, true],
+    [7, true],
   ]);
   assert.deepEqual(await source.rows('SELECT COUNT(*) FROM d.t JOIN d.copy USING (id, v)'), ['2']);
 });
 
-test('compression and schedules wait for the upgrade, and invalid durations are refused', async (context) => {
-  const { source, target } = await open(context, 27);
+test('invalid durations are refused', async (context) => {
+  const { source } = await open(context);
   await run(source, FULL);
-  assert.equal((await manifestsIn(target))[0]?.format, 1);
-  for (const sql of [`${FULL} COMPRESSION_LEVEL = 1`, "BACKUP LOGS TO '/b' RETENTION = '1d'"])
-    assert.match(await refusal(source, sql), /before the upgrade is finished/);
   for (const value of ['14', "'0d'", "'-1d'", "'a week'"])
     assert.match(await refusal(source, `PURGE BACKUPS FROM '/b' RETENTION = ${value}`), /^1525 /);
   assert.match(await refusal(source, "PURGE BACKUPS FROM '/b'"), /needs a window/);

@@ -127,7 +127,7 @@ test('every S3 write has the checksum that Object Lock requires, and none is a c
   });
   const lock = await target.lock();
   await upload();
-  await target.extend('log', 0, [CONTENTS]);
+  await target.append('log', 0, [CONTENTS]);
   await lock.release();
   assert.deepEqual(await target.list(''), ['file', 'log']);
 });

@@ -87,27 +87,6 @@ async function leavesNothingOfAbandoned(open: OpenTarget): Promise<void> {
   assert.ok((await contentsOf(target, 'left/half'))?.equals(bytes));
 }
 
-async function growsFiles(open: OpenTarget): Promise<void> {
-  let expected = Buffer.alloc(0);
-  for (let process = 0; process < 3; process++) {
-    const target = await open();
-    for (let i = 0; i < 20; i++) {
-      const bytes = bytesOf(i % 7 === 6 ? MEGABYTE : 4 * (i + 1), process * 100 + i);
-      // The previous process may not have received the acknowledgement of its last write.
-      const at = i === 0 ? Math.max(0, expected.length - 10) : expected.length;
-      const kept = expected.subarray(at);
-      await target.extend('log/grown.000001', at, [kept, bytes]);
-      expected = Buffer.concat([expected, bytes]);
-    }
-    await target.extend('log/grown.000001', 17, [Uint8Array.of(0, 0)]);
-    expected = Buffer.from(expected).fill(0, 17, 19);
-    assert.ok((await contentsOf(target, 'log/grown.000001'))?.equals(expected));
-  }
-  const target = await open();
-  assert.deepEqual(await target.list('log'), ['grown.000001']);
-  assert.ok((await target.get('log/grown.000001'))?.equals(expected));
-}
-
 async function keepsNewestVersion(open: OpenTarget): Promise<void> {
   const [target, other] = [await open(), await open()];
   assert.equal(await target.getVersioned('state.json'), undefined);
@@ -122,7 +101,7 @@ async function keepsNewestVersion(open: OpenTarget): Promise<void> {
 
 async function appendsToFiles(open: OpenTarget): Promise<void> {
   const expected = bytesOf(6 * MEGABYTE, 3);
-  await (await open()).extend('log/file', 0, [expected.subarray(0, 100)]);
+  await (await open()).append('log/file', 0, [expected.subarray(0, 100)]);
   // Each process repeats some bytes of the one before.
   for (const offsets of [
     [90, 200, 300],
@@ -140,7 +119,7 @@ async function appendsToFiles(open: OpenTarget): Promise<void> {
 async function removesFolders(open: OpenTarget): Promise<void> {
   const target = await open();
   await target.put('removed/a', Buffer.from('a'));
-  await target.extend('removed/b/c', 0, [Buffer.from('c')]);
+  await target.append('removed/b/c', 0, [Buffer.from('c')]);
   await target.put('removed-not/a', Buffer.from('a'));
   await target.remove('removed');
   await target.remove('removed');
@@ -160,8 +139,7 @@ export const targetContract = {
   'small files are kept and listed': keepsSmallFiles,
   'a large file becomes visible only when it is complete': keepsLargeFiles,
   'an abandoned file is not visible, and can be written again': leavesNothingOfAbandoned,
-  'a file can be extended, also by another writer': growsFiles,
-  'a file can be appended to, also after it was extended': appendsToFiles,
+  'a file can be appended to, also by another writer': appendsToFiles,
   'a file that changes often is read in its newest version': keepsNewestVersion,
   'a folder is removed with all that is in it': removesFolders,
   'only one process at a time gets the backup lock': locksOut,

@@ -58,20 +58,19 @@ for (const keyFile of [undefined, KEY_FILE]) {
     assert.deepEqual((await verifyTarget(await openTarget({ ...realEnv, disk }, url, keyFile))).faults, []);
   });
 
-  for (const method of ['append', 'extend'] as const)
-    test(`${kind} file in a bucket can be read while ${method} merges its objects`, async (context) => {
-      const { bucket, disk, url } = await openBucket(context);
-      const open = () => openTarget({ ...realEnv, disk }, url, keyFile);
-      const [writer, text] = [await open(), '0123456789'.repeat(26)];
-      const write = async (from: number, to: number): Promise<void> => {
-        for (let at = from; at < to; at++) await writer[method]('file', at, [Buffer.from(text[at]!)]);
-      };
-      await write(0, 7);
-      const reader = await (await open()).open('file');
-      await write(7, text.length);
-      assert.ok(bucket.objects.size < 10);
-      assert.equal(String(await reader?.read(0, 100)), text.slice(0, 7));
-      await (await open()).append('file', text.length - 1, [Buffer.from('9 and more')]);
-      assert.equal(String(await (await open()).get('file')), `${text} and more`);
-    });
+  test(`${kind} file in a bucket can be read while appends merge its objects`, async (context) => {
+    const { bucket, disk, url } = await openBucket(context);
+    const open = () => openTarget({ ...realEnv, disk }, url, keyFile);
+    const [writer, text] = [await open(), '0123456789'.repeat(26)];
+    const write = async (from: number, to: number): Promise<void> => {
+      for (let at = from; at < to; at++) await writer.append('file', at, [Buffer.from(text[at]!)]);
+    };
+    await write(0, 7);
+    const reader = await (await open()).open('file');
+    await write(7, text.length);
+    assert.ok(bucket.objects.size < 10);
+    assert.equal(String(await reader?.read(0, 100)), text.slice(0, 7));
+    await (await open()).append('file', text.length - 1, [Buffer.from('9 and more')]);
+    assert.equal(String(await (await open()).get('file')), `${text} and more`);
+  });
 }

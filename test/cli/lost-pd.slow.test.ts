@@ -10,7 +10,6 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { createConnection } from 'mysql2/promise';
 import { NEWEST_FEATURE_VERSION, realEnv } from '../../base/index.ts';
-import { fetchFeatures } from '../../pd/index.ts';
 import { GrpcPdClient } from '../../pd/rpc/index.ts';
 import { startCluster } from '../support/cluster-process.ts';
 import { startRole } from '../support/role-process.ts';
@@ -53,7 +52,9 @@ test('a PD that is rebuilt from the stores serves the cluster, and repeats no ti
   await connection.query('INSERT INTO d.t VALUES (2)');
   await connection.query('CREATE TABLE d.u (id INT PRIMARY KEY)');
   // The store that kept running must announce its version again.
-  await eventually(async () => assert.equal((await ask(fetchFeatures)).activeVersion, NEWEST_FEATURE_VERSION));
+  await eventually(async () =>
+    assert.equal((await ask((pd) => pd.ask({ kind: 'features' }))).activeVersion, NEWEST_FEATURE_VERSION),
+  );
   // Running the same command again is an ordinary start.
   await anew.end('SIGTERM');
   anew = await startRole('pd', recovery);

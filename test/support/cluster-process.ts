@@ -45,6 +45,8 @@ export interface ClusterOptions {
   readonly nodeArguments?: ((name: string) => readonly string[]) | undefined;
   /** The checkout that a member runs from, asked at each start; undefined for this one. */
   readonly checkoutOf?: ((name: string) => string | undefined) | undefined;
+  /** See `RoleOptions`. It is asked at each start. */
+  readonly capturesErrors?: (() => boolean) | undefined;
   /** Further arguments of a member, asked at each start. */
   readonly argumentsOf?: ((name: string) => readonly string[]) | undefined;
   /** The `--tls-mode` of the members, asked at each start. Without one, and on TiKV, they are insecure. */
@@ -210,6 +212,7 @@ function roleOptionsOf(options: ClusterOptions, directory: string, name: string)
     nodeArguments: options.nodeArguments?.(name),
     environment: options.environment,
     checkout: options.checkoutOf?.(name),
+    capturesErrors: options.capturesErrors?.(),
   };
   if (options.hasShiftableClocks !== true) return plain;
   const path = clockFileOf(directory, name);

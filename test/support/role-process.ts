@@ -4,6 +4,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
+import { text } from 'node:stream/consumers';
 import { insecureEnvironment } from './cluster-access.ts';
 import { serverLog } from './internal-errors.ts';
 
@@ -34,12 +35,15 @@ export interface RoleOptions {
   readonly checkout?: string | undefined;
   /** Otherwise a node or a separate role runs without TLS. Local nodes have it in any case. */
   readonly isSecure?: boolean | undefined;
+  /** The process is expected to refuse to start. Its standard error then becomes a part of the rejection. */
+  readonly capturesErrors?: boolean | undefined;
 }
 
 const thisCheckout = join(import.meta.dirname, '..', '..', '..');
 
 async function readUntilReady(child: ChildProcess): Promise<Map<string, RoleLine>> {
   const roles = new Map<string, RoleLine>();
+  const errors = child.stderr === null ? '' : text(child.stderr);
   const output = child.stdout;
   if (output === null) throw new Error('the process has no standard output');
   for await (const line of createInterface({ input: output })) {
@@ -51,7 +55,7 @@ async function readUntilReady(child: ChildProcess): Promise<Map<string, RoleLine
     }
     if (message.role !== undefined) roles.set(message.role, message);
   }
-  throw new Error('the process ended before it was ready');
+  throw new Error(`the process ended before it was ready\n${await errors}`.trim());
 }
 
 function spawnCommand(command: string, args: readonly string[], options: RoleOptions): ChildProcess {
@@ -76,7 +80,8 @@ function spawnCommand(command: string, args: readonly string[], options: RoleOpt
     ...(isOpen && insecureEnvironment(options.checkout)),
     ...options.environment,
   };
-  return spawn(words[0] ?? '', words.slice(1), { stdio: ['ignore', 'pipe', serverLog()], env });
+  const errors = options.capturesErrors === true ? 'pipe' : serverLog();
+  return spawn(words[0] ?? '', words.slice(1), { stdio: ['ignore', 'pipe', errors], env });
 }
 
 /** Runs `shoal ctl token` for the member that has this data directory. */

@@ -10,28 +10,26 @@ export interface EarlierVersion {
   readonly commit: string;
   /** Whether it has the commands `shoal binlog` and `shoal columnar`. */
   readonly hasAllRoles: boolean;
-  /** Its feature version, if it may run beside the current version. An upgrade from it can then be held and rolled back. */
-  readonly heldVersion: number | undefined;
   /** Whether its bundler needs the output of the TypeScript compiler. */
   readonly needsCompiler: boolean;
 }
 
 /** The latest release comes first. */
 export const EARLIER_VERSIONS: readonly EarlierVersion[] = [
-  { commit: '60b0ee131', hasAllRoles: true, heldVersion: 30, needsCompiler: false },
-  { commit: '9bf300b7f', hasAllRoles: true, heldVersion: 29, needsCompiler: false },
-  { commit: 'ddd71cc8', hasAllRoles: true, heldVersion: 28, needsCompiler: false },
-  { commit: '83506da0', hasAllRoles: true, heldVersion: 27, needsCompiler: false },
-  { commit: '2cc29ba0', hasAllRoles: true, heldVersion: 26, needsCompiler: false },
-  { commit: '47a59200', hasAllRoles: true, heldVersion: 25, needsCompiler: false },
-  { commit: '6164e761', hasAllRoles: true, heldVersion: 24, needsCompiler: false },
-  { commit: '3d9c464d', hasAllRoles: true, heldVersion: 23, needsCompiler: false },
-  { commit: 'bd8842ce', hasAllRoles: true, heldVersion: 22, needsCompiler: false },
-  { commit: '4e67f2c5', hasAllRoles: true, heldVersion: 21, needsCompiler: false },
-  { commit: 'd4d8ce2d', hasAllRoles: true, heldVersion: 20, needsCompiler: false },
-  { commit: '60241362', hasAllRoles: true, heldVersion: 17, needsCompiler: false },
-  { commit: '6807d3b8', hasAllRoles: true, heldVersion: undefined, needsCompiler: true },
-  { commit: '4a3c884', hasAllRoles: false, heldVersion: undefined, needsCompiler: true },
+  { commit: '60b0ee131', hasAllRoles: true, needsCompiler: false },
+  { commit: '9bf300b7f', hasAllRoles: true, needsCompiler: false },
+  { commit: 'ddd71cc8', hasAllRoles: true, needsCompiler: false },
+  { commit: '83506da0', hasAllRoles: true, needsCompiler: false },
+  { commit: '2cc29ba0', hasAllRoles: true, needsCompiler: false },
+  { commit: '47a59200', hasAllRoles: true, needsCompiler: false },
+  { commit: '6164e761', hasAllRoles: true, needsCompiler: false },
+  { commit: '3d9c464d', hasAllRoles: true, needsCompiler: false },
+  { commit: 'bd8842ce', hasAllRoles: true, needsCompiler: false },
+  { commit: '4e67f2c5', hasAllRoles: true, needsCompiler: false },
+  { commit: 'd4d8ce2d', hasAllRoles: true, needsCompiler: false },
+  { commit: '60241362', hasAllRoles: true, needsCompiler: false },
+  { commit: '6807d3b8', hasAllRoles: true, needsCompiler: true },
+  { commit: '4a3c884', hasAllRoles: false, needsCompiler: true },
 ];
 
 const root = join(import.meta.dirname, '..', '..', '..');

@@ -6,33 +6,25 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import {
   BASELINE_FEATURE_VERSION as BASELINE,
-  type BinlogFeature,
   type Env,
-  eventFormatAt,
   FEATURES,
-  formatHas,
   NEWEST_FEATURE_VERSION as NEWEST,
   realEnv,
   type StoreId,
 } from '../../base/index.ts';
-import { localPdClient, PlacementDriver, type StoreDescriptor, withFeatureVersion } from '../../pd/index.ts';
+import { PlacementDriver, type StoreDescriptor, withFeatureVersion } from '../../pd/index.ts';
 import { ReplicatedPd } from '../../pd/replica/replicated-pd.ts';
 import type { Message } from '../../raft/index.ts';
 import { openStandaloneStore } from '../../tikv-lite/index.ts';
 import { singleReplicaRegion } from '../../tikv-lite/raftstore/open-store.ts';
-import { noTransport } from '../../tikv-lite/raftstore/transport.ts';
-import { refuseRetiredStores } from '../../tikv-lite/server/retired-stores.ts';
-import { openStoreNode } from '../../tikv-lite/server/store-node.ts';
 import { aStore } from '../pd/support/fixtures.ts';
 import { SimulatedWorld } from '../simulation/env/index.ts';
 import { unpackDirectory } from '../support/packed-directory.ts';
+import { digestOf } from './directory-digest.ts';
 
-/** What a store of Shoal 0.8.0 reports. */
-const OLD_STORE = '8.5.0+shoal.4';
+const OLD_STORE = withFeatureVersion('8.5.0', BASELINE);
 const NEW_STORE = withFeatureVersion('8.5.0', NEWEST);
 const ACTIVATE = { kind: 'activate-features', version: NEWEST } as const;
-
-const JOINING_STORE = { directory: '/store', address: 'new:20160', transport: { ...noTransport } };
 
 function store(storeId: number, version: string): StoreDescriptor {
   return { ...aStore(storeId as StoreId), version };
@@ -51,46 +43,22 @@ test('the table of feature versions has no gaps above the baseline', () => {
   );
 });
 
-test('the event formats that follow from the table are those that released binlogs have stored', () => {
-  const firstFormats = {
-    'mysql-events': 2,
-    'logged-programs': 3,
-    'logged-partitions': 4,
-    'written-columns': 5,
-    'normalized-statements': 6,
-    'logged-channels': 7,
-    'logged-recovery': 7,
-    'tagged-gtids': 8,
-    'recorded-cascades': 8,
-    'logged-generated-keys': 8,
-    'logged-time-zones': 8,
-    'quoted-new-keywords': 9,
-  } satisfies Record<BinlogFeature, number>;
-  for (const [feature, format] of Object.entries(firstFormats) as [BinlogFeature, number][])
-    assert.deepEqual([formatHas(format - 1, feature), formatHas(format, feature)], [false, true], feature);
-  assert.deepEqual([0, BASELINE, BASELINE + 1, NEWEST].map(eventFormatAt), [1, 7, 8, 9]);
-});
-
-test('a store from before 0.8.0 cannot register, and a process starts beside its record only if it has stopped', async () => {
+test('PD raises a stopped cluster of 0.18.0 to the baseline with its first new store, and refuses the old ones', async () => {
   const world = new SimulatedWorld(1);
   const env = world.machine('pd');
   const driver = await world.settle(PlacementDriver.open({ env, directory: '/pd' }));
-  const pd = localPdClient(driver);
-  const retired = { ...store(1, '8.5.0+shoal.3'), startedAtMs: 1 };
-  const message = /\(store 1 at store-1:20160\); either stop every process .* 0\.8\.0 to 0\.18\.0 first/;
+  const retired = { ...store(1, withFeatureVersion('8.5.0', BASELINE - 1)), startedAtMs: 1 };
   // This stands for the state that an earlier PD has left.
   await world.settle(driver.bootstrap(retired, singleReplicaRegion(1 as StoreId)));
-  for (const version of ['8.5.0', retired.version])
-    await assert.rejects(world.settle(pd.putStore({ ...retired, version })), { kind: 'incompatible-version', message });
-  await world.settle(pd.putStore({ ...store(2, OLD_STORE), startedAtMs: 1 }));
-
-  await world.settle(refuseRetiredStores({ pd, timers: env.timers }));
-  const joining = openStoreNode(world.machine('store'), { ...JOINING_STORE, pd });
-  const refused = assert.rejects(joining, { name: 'ConfigError', message });
-  await world.run(9000);
-  const counts = { regionCount: 1, leaderCount: 1, sendingSnapshots: 0, receivingSnapshots: 0 };
-  driver.storeHeartbeat({ ...retired, ...counts, capacityBytes: 2, availableBytes: 1, usedBytes: 1, isBusy: false });
-  await world.settle(refused);
+  const message = /0\.19\.0.*: store 1 at store-1:20160\. Either stop every process .* featureVersion 30$/;
+  for (const version of ['8.5.0', '8.5.0+shoal.4', retired.version])
+    await assert.rejects(world.settle(driver.putStore({ ...retired, version })), {
+      kind: 'incompatible-version',
+      message,
+    });
+  await world.settle(driver.putStore({ ...store(2, NEW_STORE), startedAtMs: 1 }));
+  assert.equal((await readJson(world, env, '/pd/cluster'))['featureVersion'], BASELINE);
+  assert.equal((await world.settle(driver.admin.ask(ACTIVATE))).activeVersion, BASELINE);
   await world.settle(driver.close());
 });
 
@@ -104,7 +72,6 @@ test('PD enables the features of a new version only when all stores support them
   assert.equal((await world.settle(driver.admin.ask(ACTIVATE))).activeVersion, BASELINE);
 
   await world.settle(driver.putStore(store(1, NEW_STORE)));
-  assert.equal((await readJson(world, env, '/pd/cluster'))['format'], 1);
 
   assert.equal((await world.settle(driver.admin.ask(ACTIVATE))).activeVersion, NEWEST);
   assert.equal((await readJson(world, env, '/pd/cluster'))['format'], 3);
@@ -146,7 +113,7 @@ test('a feature version is activated only when all PD members support it, and ea
   }
 });
 
-test('a single server upgrades a 0.8.0 data directory unless told to wait, and rejects a too new one', async (t) => {
+test('a single server upgrades a 0.8.0 data directory but cannot hold that, and rejects a too new one', async (t) => {
   const directory = await unpackDirectory(join(import.meta.dirname, '..', '..', '..', 'test', 'upgrade', '60241362'));
   t.after(() => rm(directory, { recursive: true }));
   const identityPath = join(directory, 'STORE');
@@ -157,7 +124,9 @@ test('a single server upgrades a 0.8.0 data directory unless told to wait, and r
     await lone.close();
     return [lone.featureVersion, Reflect.get(await identity(), 'format')];
   };
-  assert.deepEqual(await versionAndFormat(true), [BASELINE, 2]);
+  const before = await digestOf(directory);
+  await assert.rejects(versionAndFormat(true), { name: 'ConfigError', message: /can be held only from .* 0\.19\.0/ });
+  assert.deepEqual(await digestOf(directory), before);
   assert.deepEqual(await versionAndFormat(false), [NEWEST, 3]);
   assert.deepEqual(await versionAndFormat(true), [NEWEST, 3]);
   await writeFile(identityPath, JSON.stringify({ ...(await identity()), featureVersion: NEWEST + 1 }));

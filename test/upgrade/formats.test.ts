@@ -8,12 +8,8 @@ import { JOBS_FORMAT } from '../../backup/job-records.ts';
 import {
   FORMAT as BACKUP,
   CHAINED_LOG_FORMAT,
-  COLLATION_KEYS_FORMAT,
-  COMPRESSED_FORMAT,
   ENCRYPTED_FORMAT as ENCRYPTED_BACKUP,
-  EXTENDED_SCHEMA_FORMAT as EXTENDED_SCHEMA_BACKUP,
-  PADDED_BOUNDS_FORMAT,
-  PARTIAL_BACKUP_FORMAT as PARTIAL_BACKUP,
+  SNAPSHOT_FORMAT,
 } from '../../backup/layout.ts';
 import { NEWEST_EVENT_FORMAT, NEWEST_FEATURE_VERSION, version } from '../../base/index.ts';
 import { FORMAT as BINLOG_VERDICTS } from '../../binlog/compare/stored-verdicts.ts';
@@ -55,13 +51,9 @@ const FORMATS = {
   'Binlog checkpoint': BINLOG_CHECKPOINT,
   'Backup jobs': JOBS_FORMAT,
   'Binlog verdicts': BINLOG_VERDICTS,
-  Backup: BACKUP,
-  'Encrypted backup': ENCRYPTED_BACKUP,
-  'Partial backup': PARTIAL_BACKUP,
-  'Backup with global indexes or vectors': EXTENDED_SCHEMA_BACKUP,
-  'Backup with range partitions on padded strings': PADDED_BOUNDS_FORMAT,
-  'Compressed backup': COMPRESSED_FORMAT,
-  'Backup with string keys of format 2': COLLATION_KEYS_FORMAT,
+  'Backup target': BACKUP,
+  'Encrypted backup target': ENCRYPTED_BACKUP,
+  'Snapshot backup': SNAPSHOT_FORMAT,
   'Binlog backup': CHAINED_LOG_FORMAT,
   'Embedded snapshot': EMBEDDED_SNAPSHOT,
   'Browser storage': BROWSER_FORMAT,

@@ -15,9 +15,9 @@ import { callOnce, debugpb } from '../../base/rpc/index.ts';
 import { GrpcPdClient } from '../../pd/rpc/index.ts';
 import { openSites, type Site, untilReplicated } from '../cli/node/node-sites.ts';
 import { securityIn } from '../support/cluster-access.ts';
-import { startMySql } from '../support/mysql-server.ts';
 import { buildVersion, EARLIER_VERSIONS } from './earlier-versions.ts';
 import { eventually, Followers, query } from './followers.ts';
+import { follow, startReplica } from './mysql-replica.ts';
 
 const { values: flags } = parseArgs({ options: { checkout: { type: 'string' } } });
 const WRITE_INTERVAL_MS = 200;
@@ -91,18 +91,9 @@ test('an old server grows to three nodes, loses the first, and keeps every ackno
   await followers.addStep(a.url);
   await followers.checkReplica(a.url);
   await a.column('FLUSH BINARY LOGS');
-  const replica = await startMySql(['--gtid-mode=ON', '--enforce-gtid-consistency=ON']);
+  const replica = await startReplica();
   context.after(() => replica.stop());
-  const follow = async ({ sqlPort }: Site): Promise<void> => {
-    const source = `SOURCE_HOST = '127.0.0.1', SOURCE_PORT = ${sqlPort}, SOURCE_USER = 'root'`;
-    await query(replica.url, 'STOP REPLICA');
-    await query(
-      replica.url,
-      `CHANGE REPLICATION SOURCE TO ${source}, SOURCE_AUTO_POSITION = 1, SOURCE_CONNECT_RETRY = 1`,
-    );
-    await query(replica.url, 'START REPLICA');
-  };
-  await follow(a);
+  await follow(replica, a.sqlPort);
   const load = new Load([a, b, c]);
   context.after(() => load.stop());
   await load.progresses();
@@ -119,7 +110,7 @@ test('an old server grows to three nodes, loses the first, and keeps every ackno
     assert.doesNotMatch(run.output, /failed to write the binlog/);
   }
   await untilReplicated([a, b, c]);
-  await follow(b);
+  await follow(replica, b.sqlPort);
   await load.progresses();
   await a.end();
   await load.progresses();

@@ -8,6 +8,7 @@
 
 import {
   assert,
+  BASELINE_FEATURE_VERSION,
   type Disk,
   DiskError,
   defined,
@@ -47,10 +48,12 @@ import { damagedStore, StoreError } from './store-error.ts';
 import type { TableTraffic } from './table-traffic.ts';
 import { noTransport, type StoreTransport } from './transport.ts';
 
-/** 3: `STORE` has a feature version. Releases that know no feature versions refuse this format. */
+/**
+ * 2: regions and applied indexes are in the log's checkpoints.
+ * 3: `STORE` has a feature version. Releases that know no feature versions refuse this format.
+ */
 export const STORE_FORMAT_VERSION = 3;
-/** 2: regions and applied indexes are in the log's checkpoints. */
-const BASELINE_FORMAT = 2;
+const BASELINE_FORMATS = { format: STORE_FORMAT_VERSION, featureVersion: BASELINE_FEATURE_VERSION };
 
 export interface StoreOptions {
   /** Created if it does not exist. */
@@ -106,7 +109,7 @@ export interface StoredIdentity {
   readonly format: number;
   readonly clusterId: number;
   readonly storeId: StoreId;
-  /** The active feature version that this store has learned, once it is above the baseline. */
+  /** The active feature version that this store has learned. Format 2 has none. */
   readonly featureVersion?: number | undefined;
 }
 
@@ -190,8 +193,8 @@ async function openLockedDirectory(env: Env, options: StoreOptions, claimed: Loc
   try {
     log = await openLog({ disk: env.disk, directory: `${directory}/raft`, segmentBytes, stored });
     const { storeId, clusterId } = identity ?? (await bootstrap(env, options, log, engine));
-    if (identity !== undefined && identity.format < BASELINE_FORMAT)
-      await writeIdentity(env.disk, directory, { ...identity, format: BASELINE_FORMAT });
+    // Later formats are raised with the feature version, which a full disk may delay.
+    if (identity?.format === 1) await writeIdentity(env.disk, directory, { ...identity, ...BASELINE_FORMATS });
     await outlastEarlierLeases(env, directory, options.transport?.failureDetector, options.logger);
     const staging = new StagingArea(env.disk, directory);
     const replicas = await finishSnapshotInstall(await loadReplicas(log, engine), staging, log, engine);
@@ -315,7 +318,7 @@ async function bootstrap(env: Env, options: StoreOptions, log: RaftLog, engine: 
   const { clusterId, storeId, region } = options.bootstrap ?? singleStoreBootstrap(env);
   if (region === undefined) await log.write(checkpointItems([]));
   else await makeRegion(region, storeId, log, engine);
-  const identity: StoredIdentity = { format: BASELINE_FORMAT, clusterId, storeId };
+  const identity: StoredIdentity = { ...BASELINE_FORMATS, clusterId, storeId };
   await writeIdentity(env.disk, directory, identity);
   return identity;
 }

@@ -9,5 +9,5 @@ export { GrpcStoreClient } from './grpc-store-client.ts';
 export { GrpcStoreTransport } from './grpc-transport.ts';
 export { raftHandlers } from './raft-handlers.ts';
 export { remoteCompaction } from './remote-compaction.ts';
-export { refuseRetiredStores } from './retired-stores.ts';
+export { refuseRetiredCluster } from './retired-cluster.ts';
 export { addTikvService, INTERNAL_METHODS } from './tikv-service.ts';

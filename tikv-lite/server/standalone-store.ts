@@ -6,7 +6,13 @@
  * two of them would need two-phase commit. Large regions are split once the store is started as a member of a cluster.
  */
 
-import { BASELINE_FEATURE_VERSION, type Env, type Logger, NEWEST_FEATURE_VERSION } from '../../base/index.ts';
+import {
+  BASELINE_FEATURE_VERSION,
+  type Env,
+  type Logger,
+  NEWEST_FEATURE_VERSION,
+  refuseHeldUpgrade,
+} from '../../base/index.ts';
 import {
   localPdClient,
   type PdClient,
@@ -30,7 +36,7 @@ export interface StandaloneStoreOptions extends Omit<StoreNodeOptions, 'pd' | 't
   /** PD's directory, which is created if it does not exist. */
   readonly pdDirectory: string;
   readonly schedule?: Partial<ScheduleConfig> | undefined;
-  /** Keeps an existing directory at its feature version, so that the release that wrote it can still open it. */
+  /** Keeps an existing directory at its feature version, so that the release that wrote it can still open it. See `refuseHeldUpgrade`. */
   readonly holdsUpgrade?: boolean | undefined;
 }
 
@@ -75,6 +81,7 @@ export async function openStandaloneStore(env: Env, options: StandaloneStoreOpti
   await installReplacementStore(env.disk, directory, pdDirectory);
   const claimed = await lockStoreDirectory(env, options);
   try {
+    if (options.holdsUpgrade === true) refuseHeldUpgrade(directory, claimed.identity);
     await requireSameCluster(env, options, claimed);
     return await openLockedDirectory(env, options, claimed);
   } catch (error) {
@@ -125,7 +132,8 @@ async function openLockedDirectory(
   try {
     if (identity !== undefined && !driver.isBootstrapped) {
       // The store predates its PD or PD's files are lost, so bootstrap PD. The store then reports its regions and ids.
-      const { storeId, featureVersion = BASELINE_FEATURE_VERSION } = identity;
+      const { storeId } = identity;
+      const featureVersion = Math.max(identity.featureVersion ?? 0, BASELINE_FEATURE_VERSION);
       logger?.warn(`${pdDirectory}/cluster is missing; rebuilding it from the store, with the default settings`);
       await driver.bootstrap(
         { ...storeDescriptorOf(env, options, featureVersion), storeId },

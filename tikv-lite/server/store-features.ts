@@ -1,20 +1,17 @@
 /**
- * The features that a store may use. It learns the active feature version from PD, and records it in its directory before
- * it uses any of the new features, so that older releases refuse the directory from then on.
+ * The feature version of a store. It learns the active one from PD and records it in its directory, so that older releases
+ * refuse the directory from then on.
  */
 
 import {
-  type ActiveFeatures,
   BASELINE_FEATURE_VERSION,
   DiskError,
   type Env,
-  type Feature,
-  hasFeature,
   type Logger,
   NEWEST_FEATURE_VERSION,
   PeriodicTask,
 } from '../../base/index.ts';
-import { fetchFeatures, type PdClient, PdError } from '../../pd/index.ts';
+import { type PdClient, PdError } from '../../pd/index.ts';
 import { recordFeatureVersion } from '../raftstore/open-store.ts';
 
 /** How often PD is asked during an upgrade. */
@@ -26,7 +23,7 @@ interface StoreFeaturesOptions {
   readonly logger?: Logger | undefined;
 }
 
-export class StoreFeatures implements ActiveFeatures {
+export class StoreFeatures {
   readonly #env: Env;
   readonly #options: StoreFeaturesOptions;
   readonly #versionPollTask: PeriodicTask;
@@ -35,7 +32,7 @@ export class StoreFeatures implements ActiveFeatures {
   #isPdAtNewestVersion = false;
 
   /** `storedVersion` is the version in the store's directory, if it has one. */
-  constructor(env: Env, options: StoreFeaturesOptions, storedVersion = BASELINE_FEATURE_VERSION) {
+  constructor(env: Env, options: StoreFeaturesOptions, storedVersion = 0) {
     this.#env = env;
     this.#options = options;
     this.#version = storedVersion;
@@ -47,11 +44,7 @@ export class StoreFeatures implements ActiveFeatures {
   }
 
   get version(): number {
-    return this.#version;
-  }
-
-  has(feature: Feature): boolean {
-    return hasFeature(this.#version, feature);
+    return Math.max(this.#version, BASELINE_FEATURE_VERSION);
   }
 
   /** Call this once the store has registered. */
@@ -74,11 +67,11 @@ export class StoreFeatures implements ActiveFeatures {
     const { pd, directory, logger } = this.#options;
     if (this.#versionPollTask.isClosed) return;
     try {
-      const { activeVersion } = await fetchFeatures(pd);
+      const { activeVersion } = await pd.ask({ kind: 'features' });
       if (activeVersion > this.#version && !this.#versionPollTask.isClosed) {
         await recordFeatureVersion(this.#env.disk, directory, activeVersion);
         this.#version = activeVersion;
-      } else if (activeVersion < this.#version && this.#version > BASELINE_FEATURE_VERSION) {
+      } else if (activeVersion < this.#version) {
         // PD was rebuilt, or restored from a backup.
         await pd.ask({ kind: 'activate-features', version: this.#version });
       }

@@ -8,6 +8,7 @@
  */
 
 import {
+  BASELINE_FEATURE_VERSION,
   defined,
   type Env,
   type Logger,
@@ -51,7 +52,7 @@ import { DiskUsage } from './disk-usage.ts';
 import { HealthMonitor } from './health-monitor.ts';
 import { finishJoin, joinCluster } from './join-cluster.ts';
 import { PdWorker, type StoreUsage } from './pd-worker.ts';
-import { refuseRetiredStores, tryRefuseRetiredStores } from './retired-stores.ts';
+import { refuseRetiredCluster } from './retired-cluster.ts';
 import { StoreFeatures } from './store-features.ts';
 import type { FlowListener } from './store-flow.ts';
 import type { TxnCommands } from './txn-commands.ts';
@@ -122,8 +123,8 @@ export interface StoreNode {
   /** The feeds that subscribers connect to, which an adapter may replace. */
   readonly servedFeeds: Pick<RegionFeeds, 'connect' | 'close'>;
   /**
-   * Resolves when PD knows the store and its address. Rejects with DiskError, with PdError if PD refuses the store, or
-   * with ConfigError if a store from before 0.8.0 is running. The store must then stop.
+   * Resolves when PD knows the store and its address. Rejects with DiskError, or with PdError if PD refuses the store. The
+   * store must then stop.
    */
   readonly registered: Promise<void>;
   /** Transfers the leadership of its regions to other stores, within a time limit. */
@@ -133,36 +134,23 @@ export interface StoreNode {
 }
 
 /**
- * Opens the store and starts to register it. A new store waits until PD responds. Rejects with StoreError ('locked',
- * 'mismatch' if it belongs to another cluster, …), DiskError, PdError or ConfigError.
+ * Opens the store and starts to register it. A new store, and one from before 0.19.0, waits until PD responds. Rejects
+ * with StoreError ('locked', 'mismatch' if it belongs to another cluster, …), DiskError, PdError or ConfigError.
  */
 export async function openStoreNode(env: Env, options: StoreNodeOptions): Promise<StoreNode> {
   const claimed = options.claimed ?? (await lockStoreDirectory(env, options));
   try {
+    if (options.transport !== noTransport && (claimed.identity?.featureVersion ?? 0) < BASELINE_FEATURE_VERSION)
+      await refuseRetiredCluster({ ...options, timers: env.timers });
     const bootstrap = await resolveStoreIdentity(env, options, claimed.identity);
-    // A cluster that has activated a version has no stores from before 0.8.0.
-    const hasNoRetiredStores =
-      options.transport === noTransport ||
-      claimed.identity?.featureVersion !== undefined ||
-      (await tryRefuseRetiredStores({ ...options, timers: env.timers, ownStoreId: bootstrap.storeId }));
-    return await assembleStoreNode(env, { ...options, claimed }, { bootstrap, hasNoRetiredStores });
+    return await assembleStoreNode(env, { ...options, claimed }, bootstrap);
   } catch (error) {
     await claimed.release();
     throw error;
   }
 }
 
-interface StoreStart {
-  readonly bootstrap: Bootstrap;
-  /** Unless this is known, the store looks for stores from before 0.8.0 once PD responds, before it registers. */
-  readonly hasNoRetiredStores: boolean;
-}
-
-async function assembleStoreNode(
-  env: Env,
-  options: StoreNodeOptions,
-  { bootstrap, hasNoRetiredStores }: StoreStart,
-): Promise<StoreNode> {
+async function assembleStoreNode(env: Env, options: StoreNodeOptions, bootstrap: Bootstrap): Promise<StoreNode> {
   const { pd, logger } = options;
   const { storeId } = bootstrap;
   const features = new StoreFeatures(env, options, options.claimed?.identity?.featureVersion);
@@ -206,8 +194,6 @@ async function assembleStoreNode(
   const periodicChecks =
     checkIntervalMs > 0 ? new PeriodicChecks({ env, store, intervalMs: checkIntervalMs }) : undefined;
   const registered = finishJoin(env.disk, options.directory).then(async () => {
-    if (!hasNoRetiredStores)
-      await refuseRetiredStores({ pd, timers, logger, ownStoreId: storeId }, () => worker.isClosed);
     await worker.start(store);
     checker.start(store, worker);
     await features.start();

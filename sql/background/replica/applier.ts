@@ -4,7 +4,7 @@
  * applied while it still arrives.
  */
 
-import { defined, formatHas, NEWEST_EVENT_FORMAT } from '../../../base/index.ts';
+import { defined } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import { quoteIdentifier, unquoteName } from '../../../parser/index.ts';
 import { engineOf } from '../../execution/ddl/table-options.ts';
@@ -148,10 +148,9 @@ export class Applier {
   // ---- batches --------------------------------------------------------------------------------------------------------
 
   #takeBatch(): readonly WholeTransactionChunk[] {
-    const { until, input, server } = this.#options;
-    const logsBatches = formatHas(server.logSettings?.kinds.eventFormat ?? NEWEST_EVENT_FORMAT, 'logged-channels');
+    const { until, input } = this.#options;
     // The UNTIL condition is checked between batches.
-    const limit = until === undefined && (logsBatches || !this.#options.isRestore) ? MAX_BATCH_TRANSACTIONS : 1;
+    const limit = until === undefined ? MAX_BATCH_TRANSACTIONS : 1;
     const batch: WholeTransactionChunk[] = [];
     for (let bytes = 0; batch.length < limit && bytes < MAX_BATCH_BYTES;) {
       const chunk = input.queue.first;

@@ -1,6 +1,6 @@
 /** One connection to a channel's source: it logs in, requests the binlog, and decodes the events into a relay log. */
 
-import { type GtidSet, isTaggedSource, SqlError, sqlErrors } from '../../../engine/index.ts';
+import { type GtidSet, SqlError, sqlErrors } from '../../../engine/index.ts';
 import { DUPLICATE_REPLICA_MESSAGE } from '../../session/replication/binlog-reader.ts';
 import { heartbeatSeconds, type SourceSettings } from '../../session/replication/channels/source-settings.ts';
 import { requestBinlog, type SourceIdentity } from '../../session/replication/source/request-binlog.ts';
@@ -46,7 +46,6 @@ export class Receiver {
   readonly #connection: SourceConnection;
   #clockOffsetMs = 0;
   #isClosed = false;
-  #allowsTaggedGtids = false;
 
   constructor(server: ServerContext, settings: SourceSettings, decoder: StreamDecoder, log: RelayLog) {
     this.#server = server;
@@ -107,17 +106,6 @@ export class Receiver {
     this.#clockOffsetMs = env.clock.nowMs() - this.source.seconds * 1000;
   }
 
-  async #requireTaggedGtidSupport(): Promise<void> {
-    const { logSettings, sharedPlanner } = this.#server;
-    await logSettings?.refresh();
-    this.#allowsTaggedGtids =
-      logSettings?.allowsTags !== false && (await sharedPlanner.catalog.features.isActive('tagged-gtids'));
-    if (!this.#allowsTaggedGtids)
-      throw sqlErrors.replicaFatal(
-        'The source sent a tagged GTID. Finish the upgrade of all processes, and run START REPLICA.',
-      );
-  }
-
   async #receiveEvents(onConnected: () => void): Promise<void> {
     const [connection, decoder, log] = [this.#connection, this.#decoder, this.#log];
     let server: StreamDecoder['server'] | undefined;
@@ -129,8 +117,6 @@ export class Receiver {
         onConnected();
       }
       for (const chunk of decoder.decode(packet.subarray(1))) {
-        if (!this.#allowsTaggedGtids && isTaggedSource(chunk.transaction?.gtid?.source ?? ''))
-          await this.#requireTaggedGtidSupport();
         while (log.isFull && !this.#isClosed) await log.waitForSpace();
         if (this.#isClosed) return;
         // The server is known only after the format description, which precedes the first transaction.

@@ -59,7 +59,7 @@ export class ColumnarNodes {
 
   async #poll(): Promise<void> {
     const { driver, links, build } = this.#options;
-    // PD may be unreachable, or of an earlier version without columnar nodes.
+    // PD may be unreachable.
     const listed = await driver.ask({ kind: 'columnar-nodes' }).catch(reportIfBug);
     const nodes = listed?.map(({ address }) => address) ?? this.#placement.nodes;
     const placement = await ShardPlacement.poll(links, nodes, build);

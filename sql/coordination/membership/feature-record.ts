@@ -3,8 +3,8 @@
  * (`base/feature-versions.ts`). It is in the KV store, because a cluster on TiKV has no PD of Shoal's.
  *
  * The record also holds the last allocated server id. Every registration of a gateway therefore writes it, and conflicts
- * with a concurrent activation. Until the first activation there is no record, and the id is in the counter that releases
- * up to 0.8.0 use. The activation replaces that counter with a sentence, on which those releases fail when they register.
+ * with a concurrent activation. Releases up to 0.8.0 keep that id in a counter instead. It is replaced with a sentence, on
+ * which those releases fail when they register.
  */
 
 import {
@@ -13,15 +13,12 @@ import {
   commonVersion,
   type Key,
   keyOf,
-  type Logger,
   type ProcessVersion,
-  refuseRetiredProcesses,
-  type Timers,
   type Ts,
   whyTooNew,
 } from '../../../base/index.ts';
 import type { Reader, Storage, Transaction } from '../../../tikv-lite/index.ts';
-import { encodeCounter, encodeRecord, parseCounter, readRecord } from '../../metadata/json-records.ts';
+import { encodeRecord, parseCounter, readRecord } from '../../metadata/json-records.ts';
 import { type GatewayRecord, readSchemaRecords } from './gateway-records.ts';
 
 export const featureRecordKey: Key = keyOf('mshoal:gateway-features');
@@ -29,13 +26,13 @@ export const serverIdCounterKey: Key = keyOf('mshoal:gateway-server-id');
 const UPGRADE_REQUIRED_TEXT = '"this cluster was upgraded and needs Shoal 0.9.0 or later"';
 
 export interface FeatureRecord {
-  /** The baseline stands for a missing record. */
+  /** It is 0 if there is no record. */
   readonly version: number;
   readonly lastServerId: number;
 }
 
 export async function readStoredVersion(reader: Reader): Promise<number> {
-  return (await readRecord<FeatureRecord>(reader, featureRecordKey))?.version ?? BASELINE_FEATURE_VERSION;
+  return (await readRecord<FeatureRecord>(reader, featureRecordKey))?.version ?? 0;
 }
 
 /** Throws ConfigError if the cluster is newer than this release. */
@@ -44,14 +41,14 @@ export async function readFeatureRecord(reader: Reader): Promise<FeatureRecord> 
   refuseNewerCluster(record?.version);
   if (record !== undefined) return record;
   const lastServerId = Number(parseCounter(await reader.get(serverIdCounterKey)));
-  return { version: BASELINE_FEATURE_VERSION, lastServerId };
+  return { version: 0, lastServerId };
 }
 
+/** Raises an older record to the baseline. */
 export function putFeatureRecord(transaction: Transaction, record: FeatureRecord): void {
-  if (record.version > BASELINE_FEATURE_VERSION) {
-    transaction.put(featureRecordKey, encodeRecord(record));
-    transaction.put(serverIdCounterKey, Buffer.from(UPGRADE_REQUIRED_TEXT));
-  } else transaction.put(serverIdCounterKey, encodeCounter(BigInt(record.lastServerId)));
+  const version = Math.max(record.version, BASELINE_FEATURE_VERSION);
+  transaction.put(featureRecordKey, encodeRecord({ ...record, version }));
+  transaction.put(serverIdCounterKey, Buffer.from(UPGRADE_REQUIRED_TEXT));
 }
 
 /** Throws ConfigError if this release does not support the cluster's active version. */
@@ -60,12 +57,8 @@ export function refuseNewerCluster(version: number | undefined): void {
   if (tooNew !== undefined) throw new ConfigError(tooNew);
 }
 
-function processName({ address, hasClients }: GatewayRecord): string {
+export function processName({ address, hasClients }: GatewayRecord): string {
   return `${hasClients === false ? 'columnar node' : 'gateway'} ${address}`;
-}
-
-export function isRetired({ featureVersion }: GatewayRecord): boolean {
-  return featureVersion < BASELINE_FEATURE_VERSION;
 }
 
 export function gatewayVersions(gateways: Iterable<GatewayRecord>): readonly ProcessVersion[] {
@@ -89,15 +82,4 @@ export async function readActiveVersion(
   const [record, records] = await Promise.all([readFeatureRecord(reader), readSchemaRecords(reader)]);
   const gateways = [...records.gateways.values()].filter(({ leaseUntil }) => leaseUntil >= ts);
   return { version: activeVersion(record.version, gateways), gateways };
-}
-
-/** Throws ConfigError if a gateway or a columnar node from before 0.8.0 is running, or if the cluster is too new. */
-export function refuseRetiredGateways(
-  links: { readonly timers: Timers; readonly logger?: Logger | undefined },
-  storage: Storage,
-): Promise<void> {
-  return refuseRetiredProcesses(links, async () => {
-    const { gateways } = await readActiveVersion(storage);
-    return gateways.filter(isRetired).map((one) => ({ process: processName(one), renewal: one.leaseUntil }));
-  });
 }

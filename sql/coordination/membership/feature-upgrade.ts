@@ -8,26 +8,22 @@
  */
 
 import {
-  BASELINE_FEATURE_VERSION,
   commonVersion,
   type Env,
   type Logger,
   NEWEST_FEATURE_VERSION,
   PeriodicTask,
   type ProcessVersion,
-  whyRetired,
 } from '../../../base/index.ts';
-import { type FeatureVersionResponse, fetchFeatures, type PdAdmin, PdError } from '../../../pd/index.ts';
+import { type FeatureVersionResponse, type PdAdmin, PdError } from '../../../pd/index.ts';
 import { type Storage, TransactionError } from '../../../tikv-lite/index.ts';
 import { commitMetadata } from '../../metadata/metadata-transaction.ts';
 import {
   gatewayVersions,
-  isRetired,
   putFeatureRecord,
   readActiveVersion,
   readFeatureRecord,
   refuseNewerCluster,
-  refuseRetiredGateways,
 } from './feature-record.ts';
 import { readSchemaRecords } from './gateway-records.ts';
 
@@ -62,13 +58,8 @@ export class FeatureUpgrade {
     return this.#upgradeBlockers;
   }
 
-  /**
-   * Makes the first attempt. Call it once the gateway has registered. Rejects with ConfigError if PD is too new, or if
-   * another gateway is too old.
-   */
+  /** Makes the first attempt. Call it once the gateway has registered. Rejects with ConfigError if PD is too new. */
   async start(): Promise<void> {
-    const { env, storage, logger } = this.#options;
-    await refuseRetiredGateways({ timers: env.timers, logger }, storage);
     await this.#poll();
     this.#pollTask.start();
   }
@@ -94,14 +85,13 @@ export class FeatureUpgrade {
     const { storage, pd, binlogVersions } = this.#options;
     const { version, gateways } = await readActiveVersion(storage);
     if (version >= NEWEST_FEATURE_VERSION) return version;
-    const below = pd && (await fetchFeatures(pd));
+    const below = await pd?.ask({ kind: 'features' });
     refuseNewerCluster(below?.activeVersion);
     const processes = [...gatewayVersions(gateways), ...storageVersions(below), ...((await binlogVersions?.()) ?? [])];
     const holders = gateways.filter(({ holdsUpgrade }) => holdsUpgrade === true);
     const limit = holders.length === 0 ? NEWEST_FEATURE_VERSION : (below?.activeVersion ?? version);
     const target = Math.min(limit, commonVersion(processes));
-    if (target > Math.max(version, BASELINE_FEATURE_VERSION)) return this.#activateVersion(target, version);
-    this.#reportRetired(gatewayVersions(gateways.filter(isRetired)).map(({ process }) => process));
+    if (target > version) return this.#activateVersion(target, version);
     this.#reportUpgradeBlockers([
       ...processes.filter((one) => one.version < NEWEST_FEATURE_VERSION).map(({ process }) => process),
       ...holders.map(({ address }) => `--hold-upgrade on gateway ${address}`),
@@ -124,12 +114,6 @@ export class FeatureUpgrade {
     storage.notices?.publish('gateways');
     logger?.info({ featureVersion: target }, 'activated a feature version; earlier releases can no longer join');
     return target;
-  }
-
-  /** Until a version is activated, nothing keeps such a gateway from starting after this one. */
-  #reportRetired(processes: readonly string[]): void {
-    if (processes.some((one) => !this.#upgradeBlockers.includes(one)))
-      this.#options.logger?.error(whyRetired(processes));
   }
 
   #reportUpgradeBlockers(waitsFor: readonly string[]): void {

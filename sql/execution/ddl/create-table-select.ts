@@ -9,7 +9,6 @@ import type * as ddl from '../../../parser/index.ts';
 import { quoteQualified } from '../../../parser/index.ts';
 import type { OutputColumn } from '../../planning/binder/block.ts';
 import { prepareQuery } from '../../planning/binder/prepare-query.ts';
-import { binlogHas, binlogSettingsKey } from '../../schema/catalog/binlog-records.ts';
 import { findNamed } from '../../schema/find-named.ts';
 import type { CopyTarget } from '../dml/copy-into-table.ts';
 import type { WrittenRow } from '../dml/written-rows.ts';
@@ -53,9 +52,9 @@ export async function createTableAsSelect(
   });
   const { database } = qualify(context, node.table);
   const names = output.map((item) => item.name);
-  if (await canPublishWithRows(context, definition)) {
+  if (canPublishWithRows(context, definition)) {
     const { changeNotes } = context.statement;
-    const logsRows = changeNotes?.session?.tellsWrites === true && changeNotes.transaction?.isHidden !== true;
+    const logsRows = changeNotes?.session !== undefined && changeNotes.transaction?.isHidden !== true;
     let rows: readonly WrittenRow[] = [];
     const tell = (written: readonly WrittenRow[]): void => {
       rows = written;
@@ -87,8 +86,8 @@ export async function createLoadedTable(
   node: ddl.CreateTable,
   loadRows: NonNullable<DdlContext['loadRows']>,
 ): Promise<void> {
-  if (!(await canPublishWithRows(context, node)))
-    throw sqlErrors.notSupportedYet('create_table with foreign keys, partitions or a binlog in an old event format');
+  if (!canPublishWithRows(context, node))
+    throw sqlErrors.notSupportedYet('create_table with foreign keys or partitions');
   const { database } = qualify(context, node.table);
   const fill = async (table: TableInfo): Promise<PopulateTableResult> => {
     await loadRows(database, table);
@@ -97,16 +96,12 @@ export async function createLoadedTable(
   await createAndPopulateTable(context, node, (table) => table, fill);
 }
 
-/**
- * Returns whether the table can be published atomically with its rows. The binlog format must support that, and foreign
- * keys rule it out because they resolve tables by name.
- */
-async function canPublishWithRows({ catalog, job }: DdlContext, node: ddl.CreateTable): Promise<boolean> {
+/** Returns whether the table can be published atomically with its rows. Foreign keys resolve tables by name. */
+function canPublishWithRows({ job }: DdlContext, node: ddl.CreateTable): boolean {
   const hasForeignKeys =
     node.constraints.some(({ kind }) => kind === 'foreign-key') ||
     node.columns.some(({ options }) => options.some(({ kind }) => kind === 'references'));
-  if (job === undefined || hasForeignKeys || node.partitioning !== undefined) return false;
-  return binlogHas(await catalog.storage.getLatest(binlogSettingsKey), 'mysql-events');
+  return job !== undefined && !hasForeignKeys && node.partitioning === undefined;
 }
 
 /** Drops the table after a failure. Its creation was visible and logged, so the drop is a DDL job too. */

@@ -3,7 +3,6 @@
 import { defined, type TableId, type ValueOrPromise } from '../../../base/index.ts';
 import { keyRangeTableIds, stableTableId, type TableInfo, tableRange } from '../../../engine/index.ts';
 import { largerId } from '../../coordination/ids/id-series.ts';
-import { hasCollationKeys, hasExtendedSchema, hasPaddedBounds } from '../../schema/catalog/backed-up-schema.ts';
 import type { Catalog, SchemaEdit } from '../../schema/catalog/catalog.ts';
 import type { JobWork } from '../../schema/catalog/ddl-job.ts';
 import { withNewPhysicalIds } from '../../schema/partition/new-ranges.ts';
@@ -70,9 +69,6 @@ function allocateCopyRanges(context: DdlContext, { before, shadow }: CopyPlan): 
       partitionIds,
       notesId,
       handlesId,
-      hasExtendedSchema: hasExtendedSchema(after),
-      hasPaddedBounds: hasPaddedBounds(after),
-      hasCollationKeys: hasCollationKeys(after),
     };
   });
 }

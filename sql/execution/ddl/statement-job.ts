@@ -59,9 +59,7 @@ export function jobRecorderOf(
   const session = {
     ...ddlSessionSettings((name) => context.variable(name).value, context.currentDatabase(), micros),
     ...(client === undefined ? {} : { [CLIENT_COLLATION]: client }),
-    ...(usesOwnTables && context.changeNotes?.session?.tellsWrites === true
-      ? { [READS_TEMPORARY_TABLES_FLAG]: 1 }
-      : {}),
+    ...(usesOwnTables && context.changeNotes?.session !== undefined ? { [READS_TEMPORARY_TABLES_FLAG]: 1 } : {}),
   };
   const createMs = Math.floor(micros / MICROS_PER_MS);
   const { sqlMode } = context.evaluation;

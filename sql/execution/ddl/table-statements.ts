@@ -35,7 +35,7 @@ import {
 import { warnOfDuplicateIndexes, withoutCheckOrder } from './index-definition.ts';
 import { withFunctionRevision, withNewestKeys } from './key-formats.ts';
 import { withIndexScopes } from './partitions/index-scope.ts';
-import { buildPartitioning, partitioningIfSupported } from './partitions/partition-definition.ts';
+import { buildPartitioning } from './partitions/partition-definition.ts';
 import { checkMayHavePartitions } from './partitions/partition-rules.ts';
 import { newOptionsWithPolicy } from './placement-options.ts';
 import { dropTriggersOf } from './program-statements.ts';
@@ -56,9 +56,8 @@ export async function createTable(
   complete: TableFinalizer = (table) => table,
 ): Promise<TableInfo | undefined> {
   const { database } = qualify(context, node.table);
-  const partitioning = node.partitioning && (await partitioningIfSupported(context, node.partitioning));
   const created = await changeSchema(context, async (schema) => {
-    const table = await runDdlSteps(context, newTable(context, schema, { ...node, partitioning }, complete));
+    const table = await runDdlSteps(context, newTable(context, schema, node, complete));
     if (table !== undefined) await putNewTable(context, schema, database, table);
     return table;
   });

@@ -5,13 +5,7 @@
 
 import { type Key, type KeyRange, type KvPair, nextKey } from '../../../base/index.ts';
 import {
-  dependsOnKeyFormat,
-  hasEastAsianTailoring,
-  hasLeftovers,
-  hasTwoKeyFormats,
   indexRanges,
-  isGlobalIndex,
-  isPadded,
   recordRanges,
   stableTableId,
   type TableInfo,
@@ -20,7 +14,7 @@ import {
 } from '../../../engine/index.ts';
 import { type Reader, rangeContains } from '../../../tikv-lite/index.ts';
 import { idAllocatorKeys } from '../../coordination/ids/stored-counter.ts';
-import { decodeRecord, encodeRecord, parseCounter, readRecords } from '../../metadata/json-records.ts';
+import { decodeRecord, encodeRecord, parseCounter } from '../../metadata/json-records.ts';
 import {
   databaseContents,
   databaseKey,
@@ -38,7 +32,7 @@ import {
 import type { ObjectName } from '../../statement/backups.ts';
 import { programKey as nameKey, type ProgramInfo } from '../../statement/program-info.ts';
 import type { SchemaEdit } from './catalog.ts';
-import type { DdlJob, JobWork } from './ddl-job.ts';
+import type { DdlJob } from './ddl-job.ts';
 import { decodeDatabase, decodeTable } from './meta-json.ts';
 import { readDatabases } from './schema-loader.ts';
 import type { CatalogDatabase } from './versions/databases.ts';
@@ -110,65 +104,6 @@ export async function rangesOfObjects(
     }
   }
   return inKeyOrder(ranges);
-}
-
-/** Returns whether the table has global indexes or vectors. A vector index always has a vector column. */
-export function hasExtendedSchema({ columns, indexes }: TableInfo): boolean {
-  return indexes.some(isGlobalIndex) || columns.some(({ type }) => type.vector !== undefined);
-}
-
-/** Returns whether versions before 0.15.0 would look for some rows of the table in the wrong partition. */
-export function hasPaddedBounds({ partitioning, columns }: TableInfo): boolean {
-  return (
-    partitioning?.padsStrings === true &&
-    columns.some(({ name, type }) => isPadded(type) && partitioning.columns.includes(name))
-  );
-}
-
-/** Returns whether versions before 0.19.0 would compute other keys or partitions for some strings of the table. */
-export function hasCollationKeys(table: TableInfo): boolean {
-  const { columns, indexes, partitioning } = table;
-  const isHashed = (partitioning?.keyFormat ?? partitioning?.subpartitions?.keyFormat) !== undefined;
-  return (
-    indexes.some((index) => index.hasLegacyKeys !== true && dependsOnKeyFormat(table, index)) ||
-    columns.some(({ type }) => type.collation.stored !== undefined && hasEastAsianTailoring(type.collation)) ||
-    (isHashed && columns.some(({ type }) => hasTwoKeyFormats(type)))
-  );
-}
-
-/** Returns whether a backup of the objects, or of everything if they are undefined, may contain global indexes or vectors. */
-export function containsExtendedSchema(reader: Reader, objects: readonly ObjectName[] | undefined): Promise<boolean> {
-  return containsTable(reader, objects, hasExtendedSchema, (copy) => copy.hasExtendedSchema !== false);
-}
-
-/** Like `containsExtendedSchema`, for the tables that `hasPaddedBounds` accepts. */
-export function containsPaddedBounds(reader: Reader, objects: readonly ObjectName[] | undefined): Promise<boolean> {
-  return containsTable(reader, objects, hasPaddedBounds, (copy) => copy.hasPaddedBounds === true);
-}
-
-/** Like `containsExtendedSchema`, for the tables that `hasCollationKeys` accepts. */
-export function containsCollationKeys(reader: Reader, objects: readonly ObjectName[] | undefined): Promise<boolean> {
-  return containsTable(reader, objects, hasCollationKeys, (copy) => copy.hasCollationKeys === true);
-}
-
-/** Like `containsExtendedSchema`, for tables with index entries of removed partitions. */
-export function containsLeftovers(reader: Reader, objects: readonly ObjectName[] | undefined): Promise<boolean> {
-  return containsTable(reader, objects, hasLeftovers, () => false);
-}
-
-async function containsTable(
-  reader: Reader,
-  objects: readonly ObjectName[] | undefined,
-  matches: (table: TableInfo) => boolean,
-  matchesCopy: (work: JobWork) => boolean,
-): Promise<boolean> {
-  const databases = await readDatabases(reader);
-  const names = objects ?? [...databases.keys()].map((database) => ({ database }));
-  if (names.some((name) => selectObjectsByName(databases, name)?.tables.some(matches))) return true;
-  // Only a backup of everything contains the shadow tables of running copies.
-  if (objects !== undefined) return false;
-  const jobs = await readRecords<DdlJob>(reader, runningJobs);
-  return jobs.some(({ work }) => work?.kind === 'copy' && matchesCopy(work));
 }
 
 export class BackedUpSchema {

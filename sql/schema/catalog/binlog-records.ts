@@ -5,9 +5,8 @@
  */
 
 import {
-  type BinlogFeature,
+  BASELINE_EVENT_FORMAT,
   encodeUint64,
-  formatHas,
   type Key,
   type KeyRange,
   keyOf,
@@ -115,8 +114,15 @@ export interface BinlogSettings {
   /** The value of `binlog_replica_selections`. */
   readonly replicaSelections?: string | undefined;
   readonly sides?: readonly SecondaryBinlog[] | undefined;
-  /** The event format version, which every binlog writer must support. See `base/feature-versions.ts`. */
+  /** The event format version, which every binlog writer must support. It is absent for format 1. */
   readonly eventFormat?: number | undefined;
+  /** The migration has replaced a retired event format, in a commit that begins a new file. */
+  readonly wasMigrated?: true | undefined;
+}
+
+/** Returns whether commits under these settings belong to an event format that this release does not write. */
+export function hasRetiredEventFormat({ eventFormat = 1 }: BinlogSettings): boolean {
+  return eventFormat < BASELINE_EVENT_FORMAT;
 }
 
 /** Encodes either record as JSON. */
@@ -325,9 +331,4 @@ export function decodeBinlogMetadata(key: Key, value: Uint8Array): BinlogMetadat
     key: bytes.toString('latin1', 4, end) as Key,
     value: bytes[end] === 0 ? undefined : bytes.subarray(end + 1),
   };
-}
-
-/** Returns whether the binlog's event format has the feature, given its settings record. Without a binlog, it is true. */
-export function binlogHas(settings: Uint8Array | undefined, feature: BinlogFeature): boolean {
-  return settings === undefined || formatHas(decodeBinlogSettings(settings).eventFormat, feature);
 }

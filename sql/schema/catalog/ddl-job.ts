@@ -23,12 +23,6 @@ export interface JobWork {
   readonly partitionIds?: readonly TableId[] | undefined;
   /** The id of the map from old to new row handles, if the handles change. */
   readonly handlesId?: TableId | undefined;
-  /** Whether the shadow table has global indexes or vectors. Versions before 0.14.0 do not record it. */
-  readonly hasExtendedSchema?: boolean | undefined;
-  /** Whether the shadow table is partitioned by ranges of padded strings. */
-  readonly hasPaddedBounds?: boolean | undefined;
-  /** Whether the shadow table has keys that versions before 0.19.0 would misread. */
-  readonly hasCollationKeys?: boolean | undefined;
   /** The newest format of string keys when the job began. It is absent for format 1. */
   readonly keyFormat?: number | undefined;
 }

@@ -51,8 +51,6 @@ export class SettingsInterner {
   readonly #storage: Storage;
   readonly #cache = new LruCache<string, InternedSettings>(MAX_CACHED_SETTINGS);
   #pendingIdAssignment: Promise<void> = Promise.resolve();
-  /** The binlog's event format, as last read. */
-  eventFormat = 1;
 
   constructor(storage: Storage) {
     this.#storage = storage;

@@ -100,7 +100,7 @@ export class WriteSession {
    */
   recordAssignedColumns(table: TableInfo, offsets: Iterable<number> | undefined, inserts = false): void {
     const note = this.statement.changeNotes;
-    if (note?.statement?.rowImage === undefined || note.session?.tellsWrites !== true) return;
+    if (note?.statement?.rowImage === undefined || note.session === undefined) return;
     // Triggers and functions share this statement's record, and may assign other columns.
     if (this.statement.outermost?.lockedTables !== undefined) return;
     const about = this.#statementMetadata ?? note.statement;
@@ -114,7 +114,7 @@ export class WriteSession {
   /** Records that the statement may replace rows of a table that foreign keys reference. */
   recordReplace(): void {
     const note = this.statement.changeNotes;
-    if (note?.session?.tellsWrites !== true) return;
+    if (note?.session === undefined) return;
     this.#statementMetadata = { kind: 'statement', ...(this.#statementMetadata ?? note.statement), replaces: true };
   }
 
@@ -202,7 +202,7 @@ export class WriteSession {
    */
   reserveOrder(): StatementOrder | undefined {
     const notes = this.#hasChanged ? this.#binlogMetadata : this.statement.changeNotes;
-    return notes?.session?.putsParentsFirst === true ? this.nextWriteSequence() : undefined;
+    return notes?.session === undefined ? undefined : this.nextWriteSequence();
   }
 
   /** Gives the next change the order number that `reserveOrder` reserved. */
@@ -215,8 +215,7 @@ export class WriteSession {
     if (session?.number === 0 && this.transaction.activity?.writeCount === 0)
       putBinlogMetadata(this.transaction, this.#initialWriteSequence, { kind: 'begin', settings: session.settings });
     if (transaction !== undefined) putBinlogMetadata(this.transaction, 0, transaction);
-    const locked =
-      this.#binlogMetadata?.session?.tellsLocked === true ? this.statement.outermost?.lockedTables : undefined;
+    const locked = this.#binlogMetadata?.session === undefined ? undefined : this.statement.outermost?.lockedTables;
     const about = this.#statementMetadata ?? statement;
     if (locked !== undefined)
       putBinlogMetadata(this.transaction, this.#initialWriteSequence, { kind: 'statement', ...about, locked });

@@ -103,8 +103,7 @@ export class ClusterGatewayGroup implements GatewayGroup, HttpPeers {
     const question: GatewayRequest = { kind: 'http-peer' };
     const peer = await this.#cluster.rpc.sendRequest(gatewayId, question, RPC_TIMEOUT_MS);
     if (peer === undefined) throw sqlErrors.unknownError(`gateway ${address} did not respond`);
-    // An earlier version responds with false.
-    return (peer as HttpPeer | null | false) || undefined;
+    return (peer as HttpPeer | null) ?? undefined;
   }
 
   readonly newConnectionId = (): number => {
@@ -248,8 +247,7 @@ export class ClusterGatewayGroup implements GatewayGroup, HttpPeers {
   }
 
   /**
-   * Sends a request to all gateways and returns their lists by address. Earlier versions that do not know the request
-   * give an empty list.
+   * Sends a request to all gateways and returns their lists by address. One that does not respond gives an empty list.
    */
   async #broadcast<List extends readonly unknown[]>(
     question: GatewayRequest,

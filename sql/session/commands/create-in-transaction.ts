@@ -7,7 +7,6 @@
 import { type CreateTable, type Statement, statementSource } from '../../../parser/index.ts';
 import type { ResultDestination, SessionWith } from '../state/session.ts';
 import { statementTextLogger } from './logged-statements.ts';
-import { hasExactBinlog } from './xa.ts';
 
 /** Matches the clause between the column list and the other table options. */
 const START_TRANSACTION_CLAUSE = /\)\s*START\s+TRANSACTION\b/gi;
@@ -39,7 +38,7 @@ export async function createInTransaction(
     state.refresh();
   };
   const text = statementSource(source, { start, end }, state.sqlMode);
-  const tell = hasExactBinlog(session) ? statementTextLogger(session, text, { opensTransaction: true }) : undefined;
+  const tell = statementTextLogger(session, text, { opensTransaction: true });
   const isLogged = state.variables.getByName('sql_log_bin');
   if (tell !== undefined) state.variables.setByName('sql_log_bin', 0);
   setGtid('AUTOMATIC');

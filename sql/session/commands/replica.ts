@@ -3,7 +3,7 @@
  * they work on any gateway. `background/replica/` runs the channels.
  */
 
-import { formatHas, type KeyRange, pause } from '../../../base/index.ts';
+import { type KeyRange, pause } from '../../../base/index.ts';
 import { GtidSet, sqlErrors } from '../../../engine/index.ts';
 import type { ReplicationCommand, ReplicationOption, ReplicationStatement } from '../../../parser/index.ts';
 import type { Transaction } from '../../../tikv-lite/index.ts';
@@ -69,16 +69,9 @@ function optionValue(options: readonly ReplicationOption[], name: string): Repli
   return options.findLast((option) => option.name === name)?.value;
 }
 
-/** Throws 1235 unless this server and the format of its binlog support channels. */
-async function requireChannelSupport({ server }: ReplicaSession): Promise<void> {
-  const { channels, binlog, logSettings } = server;
-  if (channels === undefined) throw sqlErrors.notSupportedYet('replication from a source on this server');
-  await logSettings?.refresh();
-  const hasOldLog =
-    binlog !== undefined && binlog.written.file !== '' && !formatHas(logSettings?.kinds.eventFormat, 'logged-channels');
-  if (hasOldLog) {
-    throw sqlErrors.notSupportedYet('replication from a source before all binlog nodes are upgraded');
-  }
+/** Throws 1235 unless this server supports channels. */
+function requireChannelSupport({ server }: ReplicaSession): void {
+  if (server.channels === undefined) throw sqlErrors.notSupportedYet('replication from a source on this server');
 }
 
 async function changeSource(
@@ -87,7 +80,7 @@ async function changeSource(
   given: string | undefined,
   all: readonly StoredChannel[],
 ): Promise<void> {
-  await requireChannelSupport(session);
+  requireChannelSupport(session);
   const name = given ?? '';
   if (given === undefined && all.some(({ channel }) => channel.name !== ''))
     throw sqlErrors.replicaHasSeveralChannels();
@@ -193,7 +186,7 @@ async function start(session: ReplicaSession, command: Command<'start'>, all: re
   if (command.connection.length > 0) {
     throw sqlErrors.notSupportedYet('START REPLICA with credentials; give them to CHANGE REPLICATION SOURCE TO');
   }
-  await requireChannelSupport(session);
+  requireChannelSupport(session);
   const until = parseUntilCondition(command.until);
   const skipEvents = Math.max(...SKIP_COUNTERS.map((variable) => globals.number(variable)));
   if (selected.length > 1 && (until !== undefined || skipEvents > 0)) throw sqlErrors.replicaHasSeveralChannels();

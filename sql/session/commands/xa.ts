@@ -4,14 +4,13 @@
  * xa_detach_on_prepare is off.
  */
 
-import { formatHas } from '../../../base/index.ts';
 import { type Datum, fieldTypes, sqlErrors } from '../../../engine/index.ts';
 import type { XaStatement } from '../../../parser/index.ts';
 import type { Transaction } from '../../../tikv-lite/index.ts';
 import { putBinlogMetadata, type XaMetadataRecord } from '../../schema/catalog/binlog-records.ts';
 import { isSameXid, type Xid } from '../../schema/catalog/xa-records.ts';
 import type { Session, SessionWith } from '../state/session.ts';
-import { loggingTransactionLimits, logRolledBackXa, logsRolledBackXa } from '../state/xa-rollback.ts';
+import { loggingTransactionLimits, logRolledBackXa } from '../state/xa-rollback.ts';
 import type { XaBranch, XaDecision } from '../state/xa-transactions.ts';
 import type { CommandResult } from './command.ts';
 import { resultColumn, textColumn } from './rows.ts';
@@ -183,14 +182,7 @@ async function commitInOnePhase(session: SessionWith<'logSettings'>, xid: Xid): 
 }
 
 function rollbackMetadataOf(session: SessionWith<'logSettings'>, xid: Xid): XaMetadataRecord | undefined {
-  return logsRolledBackXa(session.server)
-    ? binlogMetadataOf(session, xid, { isOnePhase: false, isRolledBack: true })
-    : undefined;
-}
-
-/** Returns whether the binlog format logs XA transactions and CREATE TABLE … SELECT exactly as MySQL does. */
-export function hasExactBinlog({ server }: SessionWith<'logSettings'>): boolean {
-  return formatHas(server.logSettings?.kinds.eventFormat, 'mysql-events');
+  return binlogMetadataOf(session, xid, { isOnePhase: false, isRolledBack: true });
 }
 
 /** Returns the binlog metadata record for the XA transaction, or undefined if it is not logged. */
@@ -201,7 +193,7 @@ function binlogMetadataOf(
 ): XaMetadataRecord | undefined {
   const { changeNotes } = session.state;
   if (changeNotes === undefined || changeNotes.transaction?.isHidden === true) return undefined;
-  const endedAs = how.isOnePhase || !hasExactBinlog(session) ? undefined : session.gtidNext.ownedGtid;
+  const endedAs = how.isOnePhase ? undefined : session.gtidNext.ownedGtid;
   const settings = {
     ...changeNotes.session?.sessionMetadata(false)?.settings,
     foreign_key_checks: session.state.numericVariable('foreign_key_checks'),

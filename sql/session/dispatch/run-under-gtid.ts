@@ -5,7 +5,7 @@ import { SqlError } from '../../../engine/index.ts';
 import type { Statement } from '../../../parser/index.ts';
 import { binlogMetadataKey, encodeBinlogMetadata } from '../../schema/catalog/binlog-records.ts';
 import { traitsOf } from '../../statement/traits.ts';
-import { endsPreparedTransaction, hasExactBinlog } from '../commands/xa.ts';
+import { endsPreparedTransaction } from '../commands/xa.ts';
 import { lockGtid, unlockGtid } from '../state/gtid-lock.ts';
 import type { ResultDestination, Session, SessionWith } from '../state/session.ts';
 
@@ -122,7 +122,7 @@ async function endUnderGtid(
     await run();
     // A prepared XA transaction commits under the GTID with which it was prepared, and may log the current GTID itself.
     const hasCommitted = transaction.committer.commits > commits;
-    const isLogged = hasCommitted && (!wasPrepared || hasExactBinlog(session));
+    const isLogged = hasCommitted && (!wasPrepared || session.server.logSettings !== undefined);
     if (isXa && statement.action === 'commit' && !isLogged) await commitEmptyTransaction(session);
     if (ends && commitsHere) await gtidNext.noteExecuted();
   } finally {

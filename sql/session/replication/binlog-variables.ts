@@ -3,7 +3,7 @@
  * binlog writers, which is updated before the variables are.
  */
 
-import { formatHas, type Ts, type ValueOrPromise } from '../../../base/index.ts';
+import type { Ts, ValueOrPromise } from '../../../base/index.ts';
 import { type Datum, GtidSet, sqlErrors } from '../../../engine/index.ts';
 import type { Storage } from '../../../tikv-lite/index.ts';
 import { encodeRecord } from '../../metadata/json-records.ts';
@@ -172,20 +172,9 @@ export class BinlogSettingsStore {
   }
 
   #apply(settings: BinlogSettings): void {
-    this.kinds.eventFormat = settings.eventFormat ?? 1;
     this.sides = (settings.sides ?? []).map(({ name }) => name);
     for (const [name, { of }] of Object.entries(VARIABLE_FIELD_MAPPINGS))
       this.#globals.set(requireVariable(name), of(settings));
-  }
-
-  /** False while a gateway or a binlog node of an earlier version could not read tagged GTIDs. */
-  get allowsTags(): boolean {
-    return this.#binlog.written.file === '' || formatHas(this.kinds.eventFormat, 'tagged-gtids');
-  }
-
-  /** Throws 1235 unless `allowsTags` is true. */
-  requireTags(): void {
-    if (!this.allowsTags) throw sqlErrors.notSupportedYet('tagged GTIDs before the upgrade is finished');
   }
 
   /** Handles SET GLOBAL. Returns false if the variable is not a binlog setting. Throws 1231 for an invalid GTID set. */
@@ -208,7 +197,6 @@ export class BinlogSettingsStore {
   async #addPurgedGtids(text: string): Promise<void> {
     const gtids = GtidSet.parse(text.replace(/^\s*\+/, ''));
     if (gtids === undefined) throw sqlErrors.wrongValueForVariable('gtid_purged', text);
-    if (gtids.hasTags) this.requireTags();
     const added = gtids.minus((await this.#binlog.status()).executed);
     if (added.isEmpty) return;
     await this.#updateSettings((settings) => {

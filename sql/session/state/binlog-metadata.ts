@@ -3,7 +3,6 @@
  * statement's text.
  */
 
-import { formatHas } from '../../../base/index.ts';
 import { findCharset, findCollation, valueFormatterOf } from '../../../engine/index.ts';
 import {
   type Expression,
@@ -49,12 +48,9 @@ class SessionSettingsSnapshot implements LoggedSession {
     const names = Object.keys(SESSION_VARIABLES).filter(
       (name) => variables.getByName(name) !== SESSION_VARIABLES[name],
     );
-    const client = formatHas(kinds.eventFormat, 'written-columns')
-      ? clientCollationSetting(variables, clientCollation)
-      : {};
     this.#settings = {
       ...Object.fromEntries(names.map((name) => [name, variables.getByName(name) as string | number])),
-      ...client,
+      ...clientCollationSetting(variables, clientCollation),
     };
     this.#timeZone = String(variables.getByName('time_zone'));
   }
@@ -66,18 +62,6 @@ class SessionSettingsSnapshot implements LoggedSession {
     }
     if (Object.keys(this.#settings).length > 0) this.#metadata ??= this.#settingsInterner.intern(this.#settings);
     return this.#metadata;
-  }
-
-  get tellsLocked(): boolean {
-    return formatHas(this.#settingsInterner.eventFormat, 'logged-programs');
-  }
-
-  get tellsWrites(): boolean {
-    return formatHas(this.#settingsInterner.eventFormat, 'written-columns');
-  }
-
-  get putsParentsFirst(): boolean {
-    return formatHas(this.#settingsInterner.eventFormat, 'mysql-events');
   }
 }
 

@@ -149,7 +149,6 @@ export class GtidNext {
   }
 }
 
-function checkTagAllowed({ access, server }: SessionWith<'logSettings'>): void {
+function checkTagAllowed({ access }: Pick<SessionWith<never>, 'access'>): void {
   if (!access.hasGlobalPrivilege('TRANSACTION_GTID_TAG')) throw sqlErrors.gtidTagDenied();
-  server.logSettings?.requireTags();
 }

@@ -5,7 +5,7 @@
  * prepared the transaction has these rows. If another one rolls it back, the binlog does not mention it at all.
  */
 
-import { formatHas, type Key, type KeyRange, memoryShares } from '../../../base/index.ts';
+import { type Key, type KeyRange, memoryShares } from '../../../base/index.ts';
 import { isRecordKey, tableIdOfKey } from '../../../engine/index.ts';
 import type { PriorBufferedWrite, Transaction, TransactionOptions } from '../../../tikv-lite/index.ts';
 import {
@@ -15,15 +15,10 @@ import {
   putBinlogMetadata,
   type XaMetadataRecord,
 } from '../../schema/catalog/binlog-records.ts';
-import type { CommonServices, ServerContext } from './server-context.ts';
+import type { CommonServices } from './server-context.ts';
 
 const TABLE_DATA_RANGE: KeyRange = { start: 't' as Key, end: 'u' as Key };
 const ROWS_PER_READ = 256;
-
-/** Returns whether the binlog format supports rolled-back XA transactions. */
-export function logsRolledBackXa({ logSettings }: Pick<ServerContext, 'logSettings'>): boolean {
-  return formatHas(logSettings?.kinds.eventFormat, 'written-columns');
-}
 
 /** Returns the limits for the transaction that `logRolledBackXa` writes to. */
 export function loggingTransactionLimits({

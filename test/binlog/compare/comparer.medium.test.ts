@@ -317,11 +317,3 @@ test('a comparison reads only what was logged since the last one', async (t) => 
   assert.deepEqual(await cluster.states(), ['identical', 'identical']);
   assert.equal(readBytes, 0);
 });
-
-test('nodes do not compare their files before the upgrade is finished', async (t) => {
-  const cluster = await openServedNodes(29);
-  t.after(cluster.close);
-  await cluster.add('node');
-  const [checked] = await checkBinlogs(cluster.ctl);
-  assert.match(checked?.problem ?? '', /once the upgrade is finished/);
-});

@@ -27,6 +27,7 @@ export const SETTINGS: BinlogSettings = {
   serverVersion: '8.0.44-Shoal',
   maxFileBytes: 4096,
   rowMetadata: 'full',
+  eventFormat: 8,
 };
 
 /** An event at one timestamp: a transaction, a rotation, or merely the passing of time. */

@@ -12,6 +12,7 @@ import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { createConnection } from 'mysql2/promise';
+import { FILE_FLAGS_OFFSET } from '../../../binlog/files/listed-files.ts';
 import { unpackDirectory } from '../../support/packed-directory.ts';
 import { startServer } from '../../support/server-process.ts';
 
@@ -32,10 +33,13 @@ test('a binlog from an older Shoal version keeps its bytes, and new DDL is logge
 
   await connection.query('ALTER TABLE t ADD n INT, LOCK=NONE');
   await connection.query('SHOW MASTER STATUS');
-  const alterations = (await values('SHOW BINLOG EVENTS')).flatMap(
-    (value) => /ALTER.*(?= \/\*)/.exec(String(value)) ?? [],
-  );
+  const alterations = [
+    ...(await values('SHOW BINLOG EVENTS')),
+    ...(await values("SHOW BINLOG EVENTS IN 'binlog.000002'")),
+  ].flatMap((value) => /ALTER.*(?= \/\*)/.exec(String(value)) ?? []);
   assert.deepEqual(alterations, ['ALTER TABLE t ADD doc JSON NOT NULL, LOCK=NONE', 'ALTER TABLE t ADD n INT']);
+  // The rotation marks the file as closed.
+  oldBytes[FILE_FLAGS_OFFSET] = 0;
   assert.deepEqual((await readFile(file)).subarray(0, oldBytes.length), oldBytes);
 
   assert.deepEqual(await values('SELECT JSON_TYPE(doc) FROM t'), ['NULL']);

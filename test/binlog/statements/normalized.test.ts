@@ -5,10 +5,8 @@
 
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { eventFormatAt, FEATURES } from '../../../base/feature-versions.ts';
 import { EVENT, readQuery } from '../../../binlog/index.ts';
 import { OPTION } from '../../../binlog/translate/status-variables.ts';
-import { binlogSettingsKey, decodeBinlogSettings, encodeBinlogRecord, inTransaction } from '../../../sql/index.ts';
 import { eventLines } from './event-lines.ts';
 import { openLoggedServer } from './logged-server.ts';
 
@@ -32,13 +30,6 @@ async function logOf(sql: string): Promise<readonly string[]> {
           ? ['updates']
           : [],
   );
-}
-
-function useFormat(eventFormat: number): Promise<void> {
-  return inTransaction(server.catalog.storage, async (transaction) => {
-    const settings = decodeBinlogSettings((await transaction.get(binlogSettingsKey)) as Uint8Array);
-    transaction.put(binlogSettingsKey, encodeBinlogRecord({ ...settings, eventFormat }));
-  });
 }
 
 test('statements that make MySQL copy a TIMESTAMP default are logged with the time zone UTC', async () => {
@@ -170,19 +161,9 @@ test('a foreign key that was validated online is logged with foreign key checks 
   await server.log(['DROP TABLE large']);
 });
 
-test('the binlog keeps its old event format until every node supports the new one', async () => {
-  await useFormat(eventFormatAt(FEATURES['normalized-statements']) - 1);
-  const statement = 'ALTER TABLE t ADD r DOUBLE DEFAULT (RAND()), LOCK=SHARED';
-  assert.deepEqual(await logOf(statement), [statement]);
-  await useFormat(eventFormatAt(FEATURES['normalized-statements']));
-});
-
 test('a table recovered after DROP is logged as its definition and its rows, in transactions of limited size', async () => {
   const fill = 'INSERT INTO back VALUES (REPEAT(1, 600000)), (REPEAT(2, 600000)), (3)';
   await server.log(['CREATE TABLE back (v LONGBLOB)', fill, 'DROP TABLE back']);
-  await useFormat(eventFormatAt(FEATURES['logged-recovery']) - 1);
-  await assert.rejects(server.sql.query('FLASHBACK TABLE back'), { errno: 1235 });
-  await useFormat(eventFormatAt(FEATURES['logged-recovery']));
   const [definition, ...rest] = await logOf('FLASHBACK TABLE back');
   assert.match(definition ?? '', /^CREATE TABLE `back` \(/);
   assert.deepEqual(rest, ['BEGIN', 'rows', 'rows', 'BEGIN', 'rows']);

@@ -46,7 +46,7 @@ after(async () => {
 function openTranslator(): Translator {
   return new Translator({
     databases: server.catalog.snapshot().databases.values(),
-    settings: { serverId: 7, serverVersion: '8.0.44', maxFileBytes: 1 << 30, rowMetadata: 'full' },
+    settings: { serverId: 7, serverVersion: '8.0.44', maxFileBytes: 1 << 30, rowMetadata: 'full', eventFormat: 8 },
     temporaryFiles,
     storage: server.catalog.storage,
     task: new Task(realEnv),

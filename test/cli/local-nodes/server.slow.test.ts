@@ -10,6 +10,7 @@ import { EVENT } from '../../../binlog/index.ts';
 import { loggedIn, packet } from '../../sql/server/raw-client.ts';
 import { unpackDirectory } from '../../support/packed-directory.ts';
 import { createToken } from '../../support/role-process.ts';
+import { digestOf } from '../../upgrade/directory-digest.ts';
 import { eventually } from '../../upgrade/followers.ts';
 import { columnOf, LocalServer } from './local-server.ts';
 
@@ -87,25 +88,24 @@ test('a single server restarted with --cores serves every kind of client on all 
   assert.equal((await instancesOf(server, 'tidb')).length, 2);
 });
 
-test('a directory of --stores from 0.15.0 keeps its data, ports and binlog, and its upgrade can be held', async (context) => {
+test('a directory of --stores from 0.15.0 keeps its data, ports and binlog, but its upgrade cannot be held', async (context) => {
   const server = await LocalServer.create(context, PORT, await unpackDirectory(FIXTURE));
-  const { roles } = await server.restart('--stores', '2', '--gateways', '2', '--hold-upgrade');
+  const before = await digestOf(server.directory);
+  await assert.rejects(server.restart('--stores', '2', '--gateways', '2', '--hold-upgrade'), /can be held only/);
+  assert.deepEqual(await digestOf(server.directory), before);
+  const { roles } = await server.restart('--stores', '2', '--gateways', '2');
   assert.deepEqual([...roles.keys()], ['pd', 'store', 'binlog', 'sql']);
   assert.equal(roles.get('pd')?.port, PORT + 10);
   for (const offset of [51, 60, 70, 71, 90])
     assert.match(await (await fetch(`http://127.0.0.1:${PORT + offset}/metrics`)).text(), /^shoal_raft_log_writes/m);
   await (await server.connect({ port: PORT + 1 })).query('INSERT INTO d.t VALUES (3)');
-  const featureVersion = async (): Promise<number> =>
-    JSON.parse(await readFile(join(server.directory, 'pd/member'), 'utf8')).featureVersion;
   await server.stop();
-  assert.deepEqual([await featureVersion(), existsSync(join(server.directory, 'NODE'))], [26, false]);
 
   await server.restart('--stores', '3');
   assert.deepEqual(await server.column(IDS), [1, 2, 3, 200]);
   assert.equal(await server.executedGtids(), '46ae0bae-74b7-4748-afe6-19ba643e1c78:1-4');
   await dumpBinlog(PORT, 2);
   assert.equal((await instancesOf(server, 'tikv')).length, 3);
-  await eventually(async () => assert.ok((await featureVersion()) > 26));
 });
 
 test('a server with --cores grows into a cluster, in which a machine gives up a core and another is lost', async (context) => {

@@ -32,7 +32,7 @@ async function bearsTrouble(endpoint: string): Promise<void> {
     const open = (): Promise<BackupTarget> => openTarget(realEnv, urlOf(way.endpoint, 'troubled'));
     await targetContract['small files are kept and listed'](open);
     await targetContract['a large file becomes visible only when it is complete'](open);
-    await targetContract['a file can be extended, also by another writer'](open);
+    await targetContract['a file can be appended to, also by another writer'](open);
   } finally {
     await way.close();
   }

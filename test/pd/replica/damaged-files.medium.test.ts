@@ -77,7 +77,7 @@ test('recovery rebuilds a PD member whose Raft log is incomplete', async (contex
 test('the error for a PD directory of a newer format does not advise deleting files', async (context) => {
   const { directory } = await runMember(context);
   const path = join(directory, 'member');
-  writeFileSync(path, readFileSync(path, 'utf8').replace('"format":1', '"format":99'));
+  writeFileSync(path, readFileSync(path, 'utf8').replace(/"format":\d+/, '"format":99'));
   await assert.rejects(open(directory), /format 99, this version reads \d+$/);
   writeFileSync(join(directory, 'cluster'), '{"format":99}');
   await assert.rejects(verifyStandaloneDirectory(realEnv.disk, directory), /format 99, this version reads \d+$/);

@@ -9,11 +9,11 @@ async function opened(world: SimulatedWorld, machine: SimulatedMachine): Promise
   return localPdClient(await world.settle(PlacementDriver.open({ env: machine, directory: '/pd' })));
 }
 
-async function bootstrapped(seed: number) {
+async function bootstrapped(seed: number, first = aStore(1)) {
   const world = new SimulatedWorld(seed);
   const machine = world.machine('pd');
   const client = await opened(world, machine);
-  await world.settle(client.bootstrap(aStore(1), aRegion({ id: 2 })));
+  await world.settle(client.bootstrap(first, aRegion({ id: 2 })));
   return { world, machine, client };
 }
 
@@ -92,7 +92,7 @@ test('with a full PD disk, a known store can register again if its address and l
 });
 
 test('a store cannot register with an old or invalid version, id 0, or the address of another store', async () => {
-  const { world, client } = await bootstrapped(4);
+  const { world, client } = await bootstrapped(4, aStore(1, { version: '8.5.0' }));
   const joins = (store: Parameters<typeof client.putStore>[0]) => world.settle(client.putStore(store));
   await joins(aStore(2, { version: '8.5.7' }));
   await joins(aStore(3, { version: '9.1.0' }));

@@ -10,7 +10,7 @@ export function aStore(id: number, changes: Partial<StoreDescriptor> = {}): Stor
     address: `store-${id}:20160`,
     statusAddress: '',
     state: 'up',
-    version: '8.5.0+shoal.4',
+    version: '8.5.0+shoal.30',
     labels: [],
     startedAtMs: 0,
     lastHeartbeatMs: 0,

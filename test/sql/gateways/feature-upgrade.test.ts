@@ -5,18 +5,17 @@ import { test } from 'node:test';
 import {
   BASELINE_FEATURE_VERSION as BASELINE,
   type Key,
-  type Logger,
   MAX_TS,
   NEWEST_FEATURE_VERSION as NEWEST,
   NO_TS,
 } from '../../../base/index.ts';
 import {
   featureRecordKey,
-  refuseRetiredGateways,
+  readStoredVersion,
   serverIdCounterKey,
 } from '../../../sql/coordination/membership/feature-record.ts';
 import { gatewayKey } from '../../../sql/coordination/membership/gateway-records.ts';
-import { inTransaction } from '../../../sql/index.ts';
+import { adoptBaselineVersion, inTransaction } from '../../../sql/index.ts';
 import { parseCounter } from '../../../sql/metadata/json-records.ts';
 import { type Gateway, openTwoGateways, type TwoGateways } from './two-gateways.ts';
 
@@ -52,13 +51,18 @@ test('new features stay off while an older binlog node or gateway runs, and the 
   const gateways = await openTwoGateways({ binlogVersions });
   const { world, a, b } = gateways;
   const lease = { registeredTs: `${NO_TS}`, leaseUntil: `${MAX_TS}`, schemaVersion: 0, acknowledged: [] };
-  await write(gateways, gatewayKey('old'), { gatewayId: 'old', serverId: 9, address: 'old:1', ways: 17, ...lease });
+  await write(gateways, gatewayKey('old'), {
+    gatewayId: 'old',
+    serverId: 9,
+    address: 'old:1',
+    ways: BASELINE,
+    ...lease,
+  });
   await world.run(5000);
   assert.deepEqual(a.layer.upgrade?.upgradeBlockers, ['gateway old:1', 'binlog node n:1']);
   binlogVersion = NEWEST;
   await world.run(5000);
   assert.equal(versionOf(a), BASELINE);
-  assert.equal(parseCounter(await counter(gateways)), 2n);
   await write(gateways, gatewayKey('old'), undefined);
   await world.run(5000);
   assert.deepEqual([versionOf(a), versionOf(b), a.layer.upgrade?.upgradeBlockers], [NEWEST, NEWEST, []]);
@@ -73,11 +77,11 @@ test('new features stay disabled in the cluster until the last SQL server with -
   const c = await gateways.open('gateway-c');
   await world.settle(a.layer.close());
   await world.run(5000);
-  assert.equal(await world.settle(c.layer.catalog.features.isActive('tagged-gtids')), false);
+  assert.equal(await world.settle(c.layer.catalog.features.isActive('backup-jobs')), false);
   assert.deepEqual(c.layer.upgrade?.upgradeBlockers, ['--hold-upgrade on gateway gateway-b:4000']);
   await world.settle(b.layer.close());
   await world.run(5000);
-  assert.equal(await world.settle(c.layer.catalog.features.isActive('tagged-gtids')), true);
+  assert.equal(await world.settle(c.layer.catalog.features.isActive('backup-jobs')), true);
   await world.settle(c.layer.close());
 });
 
@@ -88,8 +92,8 @@ test('a gateway refuses a cluster that is newer than itself', async () => {
   await gateways.close();
 });
 
-/** Registers a gateway of release 0.7.0 with a lease of 10 seconds. */
-async function renewRetiredGateway(gateways: TwoGateways): Promise<void> {
+/** Registers a gateway of an earlier release with a lease of 10 seconds. */
+async function renewOldGateway(gateways: TwoGateways, ways: number): Promise<void> {
   const ts = await gateways.world.settle(Promise.resolve(gateways.a.storage.currentTs()));
   const lease = {
     registeredTs: `${NO_TS}`,
@@ -97,27 +101,33 @@ async function renewRetiredGateway(gateways: TwoGateways): Promise<void> {
     schemaVersion: 0,
     acknowledged: [],
   };
-  await write(gateways, gatewayKey('old'), { gatewayId: 'old', serverId: 9, address: 'old:1', ways: 16, ...lease });
+  await write(gateways, gatewayKey('old'), { gatewayId: 'old', serverId: 9, address: 'old:1', ways, ...lease });
 }
 
-test('a gateway refuses to start beside one from before 0.8.0, but starts once that one was killed', async () => {
-  const errors: unknown[] = [];
-  const logger = { error: (line: unknown) => errors.push(line), warn() {}, info() {} } as unknown as Logger;
-  const gateways = await openTwoGateways({ holdsUpgrade: true, logger });
-  const { world, a } = gateways;
-  const message = /before Shoal 0\.8\.0 .*\(gateway old:1\); either stop every process .* 0\.8\.0 to 0\.18\.0 first/;
-  await renewRetiredGateway(gateways);
-  const refused = assert.rejects(refuseRetiredGateways(world.machine('gateway-c'), a.storage), { message });
-  await world.run(3000);
-  await renewRetiredGateway(gateways);
-  await world.settle(refused);
-  assert.equal(errors.length, 2, 'each running gateway reports it once');
-  assert.match(String(errors[0]), message);
+for (const [release, version] of [
+  ['0.18.0', BASELINE - 1],
+  ['0.19.0 that holds its upgrade', BASELINE],
+] as const)
+  test(`a process refuses a cluster with a gateway of ${release}, and raises its version once that was killed`, async () => {
+    const gateways = await openTwoGateways();
+    const { world, a, b } = gateways;
+    for (const { layer } of [a, b]) await world.settle(layer.close());
+    await write(gateways, featureRecordKey, { version: BASELINE - 1, lastServerId: 2 });
+    const adopt = () => adoptBaselineVersion({ storage: a.storage, timers: world.machine('new').timers });
+    const stored = async () =>
+      world.settle(readStoredVersion(a.storage.snapshot(await world.settle(Promise.resolve(a.storage.currentTs())))));
+    await renewOldGateway(gateways, version);
+    const refused = assert.rejects(adopt(), {
+      name: 'ConfigError',
+      message: /0\.19\.0.*: gateway old:1\. Either stop/,
+    });
+    await world.run(3000);
+    await renewOldGateway(gateways, version);
+    await world.settle(refused);
+    assert.equal(await stored(), BASELINE - 1);
 
-  const startedMs = world.queue.nowMs;
-  const c = await gateways.open('gateway-c');
-  assert.ok(world.queue.nowMs - startedMs > 9000, 'the gateway waits for the end of the lease');
-  assert.equal(versionOf(c), BASELINE);
-  await world.settle(c.layer.close());
-  await gateways.close();
-});
+    const startedMs = world.queue.nowMs;
+    await world.settle(adopt());
+    assert.ok(world.queue.nowMs - startedMs > 9000, 'the process waits for the end of the lease');
+    assert.equal(await stored(), BASELINE);
+  });

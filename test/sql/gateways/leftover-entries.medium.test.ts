@@ -6,7 +6,7 @@ import { copyTables, snapshotSource } from '../../../backup/table-copy.ts';
 import { defined, keyOf, prefixRange, SeededRandom } from '../../../base/index.ts';
 import { hasLeftovers, tableIdOfKey, tableRange } from '../../../engine/index.ts';
 import { scanAll, scanLatest } from '../../../sql/metadata/range-scans.ts';
-import { BackedUpSchema, containsLeftovers, schemaKeyRanges } from '../../../sql/schema/catalog/backed-up-schema.ts';
+import { BackedUpSchema, schemaKeyRanges } from '../../../sql/schema/catalog/backed-up-schema.ts';
 import { DiscardedRanges } from '../../../sql/schema/catalog/discarded-ranges.ts';
 import { currentContents } from '../../../sql/schema/current-contents.ts';
 import { withNewPhysicalIds } from '../../../sql/schema/partition/new-ranges.ts';
@@ -140,7 +140,6 @@ test('copies of a table leave out its hidden entries', async (t) => {
   const copy = async () => {
     const ts = await storage.currentTs();
     const reader = storage.snapshot(ts);
-    assert.ok(await containsLeftovers(reader, undefined));
     let entries = 0;
     for await (const page of currentContents({ reader, ts, yieldPoint: () => undefined }))
       entries += page.filter(({ key }) => tableIdOfKey(key) === rig.table().id).length;

@@ -4,13 +4,13 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
   type ActiveFeatures,
+  BASELINE_FEATURE_VERSION,
   defined,
   featuresAt,
   type Key,
   NEWEST_FEATURE_VERSION,
   type StoreId,
   type TableId,
-  withoutFeatures,
 } from '../../../base/index.ts';
 import { encodeIntHandle, recordKey } from '../../../engine/index.ts';
 import { LostLockError, type Transaction } from '../../../tikv-lite/index.ts';
@@ -225,7 +225,7 @@ test('a transfer waits until all locks of a large transaction are written', asyn
 });
 
 test('until all stores check locks, a transaction commits if what it had locked is unchanged', async () => {
-  const { stores, settle, begin } = await open(withoutFeatures(FEATURES, 'held-lock-checks'));
+  const { stores, settle, begin } = await open(featuresAt(BASELINE_FEATURE_VERSION));
   const transaction = await begin();
   for (const lock of Object.values(LOCKS)) await settle(() => lock(transaction));
   await crash(stores);

@@ -112,11 +112,10 @@ function ledBy(driver: PlacementDriver, storeId: number): number {
 
 test('a running store registers again with a rebuilt PD, which knows only its id and its address', async () => {
   const { world, driver, reconnectListeners } = await start(57);
-  const versionOfStore = (): string | undefined => driver.getStore(2 as StoreId)?.version;
-  const announced = versionOfStore();
-  await world.settle(driver.putStore(aStore(2, { version: '8.5.0', startedAtMs: 0 })));
-  assert.notEqual(versionOfStore(), announced);
+  const startOfStore = (): number | undefined => driver.getStore(2 as StoreId)?.startedAtMs;
+  await world.settle(driver.putStore(aStore(2, { startedAtMs: 0 })));
+  assert.equal(startOfStore(), 0);
   for (const reconnected of reconnectListeners) reconnected();
   await world.run(12_000);
-  assert.equal(versionOfStore(), announced);
+  assert.equal(startOfStore(), 1);
 });

@@ -1,11 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { keyOf, type StoreId } from '../../../base/index.ts';
+import { BASELINE_FEATURE_VERSION, keyOf } from '../../../base/index.ts';
 import { localPdClient, type PdClient, PdError, PlacementDriver } from '../../../pd/index.ts';
 import { openClusterStorage, openStoreNode, type StoreNode } from '../../../tikv-lite/index.ts';
-import { singleReplicaRegion } from '../../../tikv-lite/raftstore/open-store.ts';
+import { readStoreIdentity, recordFeatureVersion } from '../../../tikv-lite/raftstore/open-store.ts';
 import { noTransport } from '../../../tikv-lite/raftstore/transport.ts';
-import { aStore } from '../../pd/support/fixtures.ts';
 import { type SimulatedMachine, SimulatedWorld } from '../../simulation/env/index.ts';
 import { SimulatedDisk } from '../../simulation/env/simulated-disk.ts';
 import { CrashableEngine } from '../kv/crashable-engine.ts';
@@ -16,20 +15,27 @@ function openDriver(world: SimulatedWorld, host: string): Promise<PlacementDrive
 }
 
 /** A machine whose engine outlives the process. */
-function machineOf(world: SimulatedWorld, host: string, transport = noTransport): (pd: PdClient) => Promise<StoreNode> {
-  const machine: SimulatedMachine = world.machine(host);
+function openerOf(
+  machine: SimulatedMachine,
+  host: string,
+  transport = noTransport,
+): (pd: PdClient) => Promise<StoreNode> {
   const memory = new CrashableEngine();
   return (pd) =>
-    world.settle(
-      openStoreNode(machine, {
-        directory: '/store',
-        pd,
-        transport,
-        address: `${host}:20160`,
-        cacheBytes: 0,
-        openEngine: () => Promise.resolve(memory.open()),
-      }),
-    );
+    openStoreNode(machine, {
+      directory: '/store',
+      pd,
+      transport,
+      address: `${host}:20160`,
+      cacheBytes: 0,
+      openEngine: () => Promise.resolve(memory.open()),
+    });
+}
+
+/** The same, and runs the world until the store is open. */
+function machineOf(world: SimulatedWorld, host: string): (pd: PdClient) => Promise<StoreNode> {
+  const open = openerOf(world.machine(host), host);
+  return (pd) => world.settle(open(pd));
 }
 
 /** The same, with a responsive PD. */
@@ -98,69 +104,44 @@ test('a restarted store leads its regions before PD responds', async () => {
   assert.ok(await world.run(5000, () => isRegistered), 'a closed store asks no more');
 });
 
-/** A cluster store that has not recorded a feature version, beside the record of a store from before 0.8.0. */
-async function storeWithoutVersion() {
+/** A cluster store whose directory has the feature version of 0.18.0, and a PD that is down. */
+async function storeBelowBaseline() {
   const world = new SimulatedWorld(5);
   const driver = await openDriver(world, 'pd');
-  const retired = { ...aStore(1000 as StoreId), version: '8.5.0+shoal.3', startedAtMs: 1 };
-  await world.settle(driver.bootstrap(retired, singleReplicaRegion(retired.storeId)));
-  const open = machineOf(world, 'store', { ...noTransport });
-  const first = await open(localPdClient(driver));
+  const machine = world.machine('store');
+  const open = openerOf(machine, 'store', { ...noTransport });
+  const first = await world.settle(open(localPdClient(driver)));
   await world.settle(first.registered);
   await world.settle(first.close());
-  const counts = { regionCount: 1, leaderCount: 1, sendingSnapshots: 0, receivingSnapshots: 0 };
-  const heartbeat = { ...retired, ...counts, capacityBytes: 2, availableBytes: 1, usedBytes: 1, isBusy: false };
-  const state = { isDown: true, requests: 0, registrations: 0 };
-  const pd: PdClient = {
-    ...localPdClient(driver),
-    async isBootstrapped() {
-      state.requests++;
-      if (state.isDown) throw new PdError('unavailable', 'nobody listens');
-      return true;
-    },
-    async putStore(store) {
-      state.registrations++;
-      await driver.putStore(store);
-    },
+  const { disk } = machine;
+  await world.settle(recordFeatureVersion(disk, '/store', BASELINE_FEATURE_VERSION - 1));
+  const state = { isDown: true, activeVersion: BASELINE_FEATURE_VERSION };
+  const ask = async (): Promise<unknown> => {
+    if (state.isDown) throw new PdError('unavailable', 'nobody listens');
+    return { activeVersion: state.activeVersion, processes: [] };
   };
-  return { world, open, pd, state, sendRetiredHeartbeat: () => driver.storeHeartbeat(heartbeat) };
+  const opening = open({ ...localPdClient(driver), ask: ask as PdClient['ask'] });
+  const version = async () => (await world.settle(readStoreIdentity(disk, '/store')))?.featureVersion;
+  return { world, opening, state, version };
 }
 
-test('a store without a feature version opens without PD, and registers once PD responds', async () => {
-  const { world, open, pd, state } = await storeWithoutVersion();
-  const node = await open(pd);
+test('a store of 0.18.0 waits for PD before it opens, and then records the baseline version', async () => {
+  const { world, opening, state, version } = await storeBelowBaseline();
+  let isOpen = false;
+  void opening.then(() => (isOpen = true));
+  assert.equal(await world.run(10_000, () => isOpen), false);
   state.isDown = false;
+  const node = await world.settle(opening);
   await world.settle(node.registered);
-  assert.equal(state.registrations, 1);
+  assert.equal(await version(), BASELINE_FEATURE_VERSION);
   await world.settle(node.close());
 });
 
-test('a store without a feature version opens if PD never replies', async () => {
-  const { world, open, pd, state } = await storeWithoutVersion();
-  const node = await open({ ...pd, isBootstrapped: () => new Promise(() => undefined) });
-  await world.run(5000);
-  assert.equal(state.registrations, 0);
-  await world.settle(node.close());
-});
-
-test('a store without a feature version stops asking PD when it is closed', async () => {
-  const { world, open, pd, state } = await storeWithoutVersion();
-  const node = await open(pd);
-  await world.settle(node.close());
-  const { requests } = state;
-  await world.settle(node.registered);
-  assert.deepEqual([state.requests, state.registrations], [requests, 0]);
-});
-
-test('a store without a feature version does not register if PD returns and a store from before 0.8.0 runs', async () => {
-  const { world, open, pd, state, sendRetiredHeartbeat } = await storeWithoutVersion();
-  const node = await open(pd);
-  state.isDown = false;
-  await world.run(2000);
-  sendRetiredHeartbeat();
-  await assert.rejects(world.settle(node.registered), { name: 'ConfigError', message: /before Shoal 0\.8\.0/ });
-  assert.equal(state.registrations, 0);
-  await world.settle(node.close());
+test('a store of 0.18.0 refuses a PD below the baseline version, and keeps its own', async () => {
+  const { world, opening, state, version } = await storeBelowBaseline();
+  Object.assign(state, { isDown: false, activeVersion: BASELINE_FEATURE_VERSION - 1 });
+  await assert.rejects(world.settle(opening), { name: 'ConfigError', message: /finished upgrade to Shoal 0\.19\.0/ });
+  assert.equal(await version(), BASELINE_FEATURE_VERSION - 1);
 });
 
 test('a second store joins without a region', async () => {

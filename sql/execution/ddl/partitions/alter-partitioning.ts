@@ -5,7 +5,7 @@ import type * as ddl from '../../../../parser/index.ts';
 import { partitionFunction } from '../../../schema/partition/partition-function.ts';
 import type { DdlContext } from '../ddl-context.ts';
 import { withIndexScopes } from './index-scope.ts';
-import { buildPartitioning, checkPartitioning, partitioningIfSupported } from './partition-definition.ts';
+import { buildPartitioning, checkPartitioning } from './partition-definition.ts';
 import { checkMayHavePartitions } from './partition-rules.ts';
 
 /** A placeholder. New partitions get their ids when the table is copied. */
@@ -22,8 +22,7 @@ export async function withPartitioning(
     if (after.partitioning === undefined) throw sqlErrors.partitionMgmtOnNonpartitioned();
     return withIndexScopes(context, { ...after, partitioning: undefined }, undefined);
   }
-  const node =
-    action?.kind === 'partition-by' ? await partitioningIfSupported(context, action.partitioning) : undefined;
+  const node = action?.kind === 'partition-by' ? action.partitioning : undefined;
   if (node === undefined) return withIndexScopes(context, after, after.partitioning && {});
   const scoped = withIndexScopes(context, after, node);
   return { ...scoped, partitioning: buildPartitioning(context, node, scoped, () => NO_ID) };

@@ -23,11 +23,10 @@ import type * as ddl from '../../../../parser/index.ts';
 import type { Expression } from '../../../../parser/index.ts';
 import { expressionText } from '../../../planning/binder/expression-text.ts';
 import { bindRowExpression } from '../../../planning/binder/table-expression.ts';
-import { binlogHas, binlogSettingsKey } from '../../../schema/catalog/binlog-records.ts';
 import { bindPartitionExpression } from '../../../schema/partition/partition-expression.ts';
 import { isUniqueAcrossPartitions, partitionFunction } from '../../../schema/partition/partition-function.ts';
 import { MAXVALUE, valueText } from '../../../schema/partition/partition-value.ts';
-import { type DdlContext, evaluateConstant, reportAsWarning } from '../ddl-context.ts';
+import { type DdlContext, evaluateConstant } from '../ddl-context.ts';
 import { optionsWithPolicy } from '../placement-options.ts';
 import { partitionOptions } from './partition-options.ts';
 import { checkPartitionColumns, checkPartitionFunction } from './partition-rules.ts';
@@ -274,18 +273,4 @@ export function checkUniqueKeys(table: TableInfo, partitioning: PartitioningInfo
   if (failing !== undefined) {
     throw sqlErrors.uniqueKeyNeedAllFieldsInPf(failing.primary ? 'PRIMARY KEY' : 'UNIQUE INDEX');
   }
-}
-
-/**
- * Returns the clause, or undefined with a warning while the binlog's format is too old for partitions. The table is
- * then not partitioned.
- */
-export async function partitioningIfSupported(
-  { catalog, statement }: DdlContext,
-  node: ddl.Partitioning,
-): Promise<ddl.Partitioning | undefined> {
-  if (binlogHas(await catalog.storage.getLatest(binlogSettingsKey), 'logged-partitions')) return node;
-  const what = 'PARTITION BY before all binlog nodes are upgraded';
-  reportAsWarning(statement, sqlErrors.notSupportedYet(what));
-  return undefined;
 }

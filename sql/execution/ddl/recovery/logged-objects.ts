@@ -18,8 +18,6 @@ import { readStoredValues } from '../../../coordination/ids/stored-counter.ts';
 import { viewDatabase } from '../../../planning/binder/bind-view.ts';
 import { parserModeFor } from '../../../planning/binder/parsed-program.ts';
 import {
-  binlogHas,
-  binlogSettingsKey,
   type DdlMetadataRecord,
   putBinlogMetadata,
   type RecoveredRowsRecord,
@@ -65,8 +63,7 @@ const DUMP_SETTINGS: DdlMetadataRecord['variables'] = {
 
 /**
  * Call it at the end of the change, when `schema` has the objects and their AUTO_INCREMENT counters. The DDL job of the
- * change, if it has one, must log no statements of its own. Returns warnings for the client. Throws error 1235 while a
- * binlog node is too old.
+ * change, if it has one, must log no statements of its own. Returns warnings for the client.
  */
 export async function logRecoveredObjects(
   schema: SchemaEdit,
@@ -75,8 +72,6 @@ export async function logRecoveredObjects(
 ): Promise<readonly SqlError[]> {
   if (changeNotes === undefined || changeNotes.transaction?.isHidden === true) return [];
   const { transaction } = schema;
-  if (!binlogHas(await transaction.get(binlogSettingsKey), 'logged-recovery'))
-    throw sqlErrors.notSupportedYet('recovering tables before all binlog nodes are upgraded');
   const catalog = schema.edited();
   const { databases = [], tables = [], programs = [], refilled = [] } = objects;
   const connectionId = evaluation.session.connectionId();

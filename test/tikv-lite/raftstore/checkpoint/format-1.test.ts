@@ -15,7 +15,7 @@ function write(key: string, value: string): Uint8Array {
   return encodeWrite(1, [{ kind: 'put', key: key as Key, value: Buffer.from(value) }]);
 }
 
-test('a format 1 store, with region state in the engine, opens with its data and is upgraded to format 2', async () => {
+test('a format 1 store, with region state in the engine, opens with its data and is upgraded', async () => {
   const world = new SimulatedWorld(7);
   const machine = world.machine('store');
   const engine = new CrashableEngine();
@@ -71,6 +71,6 @@ test('a format 1 store, with region state in the engine, opens with its data and
     assert.deepEqual(values, ['eight', 'nine', 'seven']);
     await world.settle(store.close());
     const identity = await world.settle(machine.disk.readFile('/data/STORE'));
-    assert.equal(JSON.parse(Buffer.from(identity ?? '').toString()).format, 2);
+    assert.equal(JSON.parse(Buffer.from(identity ?? '').toString()).format, 3);
   }
 });
