@@ -136,6 +136,7 @@ async function openConfiguredSqlLayer(
   const moreTopics = Object.fromEntries(status.reports.flatMap(({ topics = {} }) => Object.entries(topics)));
   // Other gateways can ask for a report while the layer is still opening.
   let sqlTopics: ReportProviders = {};
+  let migrator: SqlLayer['migrator'] | undefined;
   const own = (): LocalClusterMember => ({
     type: 'tidb',
     instance: `${host}:${mysql?.advertisedPort ?? port}`,
@@ -143,7 +144,11 @@ async function openConfiguredSqlLayer(
     config,
     memory: memoryBudget,
     tables: isShared ? [...GATEWAY_SECTIONS, ...moreTables] : SERVER_CONFIG_SECTIONS,
-    topics: { metrics: (sinceMs) => history.report(sinceMs), ...sqlTopics, ...moreTopics },
+    topics: {
+      metrics: async (sinceMs) => ({ ...(await history.report(sinceMs)), migration: migrator?.status }),
+      ...sqlTopics,
+      ...moreTopics,
+    },
   });
   assembly.find('server')?.addMember(own, assembly.opened);
   const shares = memoryShares(env.host);
@@ -184,8 +189,6 @@ async function openConfiguredSqlLayer(
     backups,
     openDecoder: () => new SessionDecoder(),
     openSourceDecoder: () => new SourceDecoder(),
-    onBackfillFailure: (table, err) =>
-      log.warn({ table, err }, 'failed to backfill a spatial index; queries scan the table, will retry in a minute'),
     onEventFailure: (event, error) => {
       // The message of an SQL error may quote data.
       const cause = error instanceof SqlError ? { errno: error.errno } : { err: error };
@@ -218,11 +221,18 @@ async function openConfiguredSqlLayer(
   options.onNewServerUuid?.((uuid) => layer.context.globals.set(requireVariable('server_uuid'), uuid));
   backups.attachSqlLayer(layer);
   sqlTopics = gatewayReportProviders(layer);
+  ({ migrator } = layer);
   const close = async (): Promise<void> => {
     await backups.close();
     await layer.close();
   };
   return { ...layer, close };
+}
+
+/** The status port needs no login, so it names no tables. */
+function migrationProgress({ migrator }: SqlLayer): Readonly<Record<string, number>> {
+  const { tablesLeft, rowsCopied, tablesToRepair } = migrator.status;
+  return { tablesLeft, rowsCopied, tablesToRepair: tablesToRepair.length };
 }
 
 async function acceptClients(server: MySqlServer, assembly: Assembly): Promise<Address> {
@@ -317,6 +327,7 @@ export async function openSqlFrontEnd(assembly: Assembly, options: SqlFrontEndOp
       connections: server.connectionCount,
       featureVersion: sql.catalog.features.version,
       upgradeWaitsFor: sql.upgrade?.upgradeBlockers,
+      migration: migrationProgress(sql),
       ...processStatus.fields(),
       ...options.status?.(),
     }),

@@ -8,9 +8,8 @@ export {
   COMPLETE_CHARSETS,
   defaultCollation,
   findCollation,
-  hasEastAsianTailoring,
   hasInexactOrder,
-  legacyCollationVariant,
+  rootOrderOf,
   systemCollation,
   UNICODE_CHARSETS,
 } from './charset/collations.ts';
@@ -43,17 +42,10 @@ export {
   decodeKeyPart,
   encodeKeyDatum,
   encodeKeyPart,
-  encodeLegacyKeyDatum,
   needsRestoredData,
+  STRING_KEY_FORMAT,
   skipKeyPart,
 } from './encoding/key-datum.ts';
-export {
-  dependsOnKeyFormat,
-  hasTwoKeyFormats,
-  inCurrentKeyFormat,
-  keyVariantRange,
-  STRING_KEY_FORMAT,
-} from './encoding/legacy-keys.ts';
 export { type PackedRowsToColumns, packedAppender } from './encoding/packed-appender.ts';
 export {
   encodeInValueOrder,
@@ -318,7 +310,6 @@ export {
   isGlobalIndex,
   isOrderedIndex,
   isVectorIndex,
-  lacksSpatialEntries,
   publicForeignKeys,
   type ReferentialAction,
   type SchemaState,

@@ -30,6 +30,7 @@ export { inTransaction } from './metadata/metadata-transaction.ts';
 export { pagesOf, scanAll, scanLatest } from './metadata/range-scans.ts';
 export { BACKUP_JOB_PREFIX, backupCredentialsKey, copiedRanges } from './metadata/uncopied-ranges.ts';
 export { migrateRecords } from './migrations/migrations.ts';
+export type { MigrationStatus } from './migrations/table-migrator.ts';
 export { ColumnarUnavailableError, deserializeError, serializeError } from './offload/failure.ts';
 export type { HelperSettings } from './offload/helper-pool.ts';
 export type { FragmentStream } from './offload/parts.ts';

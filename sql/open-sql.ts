@@ -5,7 +5,6 @@ import type { TableInfo } from '../engine/index.ts';
 import { DdlJobRunner } from './background/ddl-job-runner.ts';
 import { type EventFailureListener, EventScheduler } from './background/event-scheduler.ts';
 import { ChannelRunner } from './background/replica/channel-runner.ts';
-import type { BackfillFailureListener } from './background/spatial-backfill.ts';
 import { TtlScheduler } from './background/ttl-scheduler.ts';
 import { ColumnarQueries } from './columnar/columnar-queries.ts';
 import { ColumnarReplicas, type ColumnarSettings } from './columnar/columnar-replicas.ts';
@@ -16,6 +15,7 @@ import type { FeatureUpgrade } from './coordination/membership/feature-upgrade.t
 import { openSingleServer, type SingleServerOptions } from './deployment.ts';
 import { type GatewayOptions, openGateway } from './gateway-deployment.ts';
 import { createVirtualSchemas } from './infoschema/virtual-schemas.ts';
+import { TableMigrator } from './migrations/table-migrator.ts';
 import type { HelperSettings } from './offload/helper-pool.ts';
 import { QueryOffloader } from './offload/offload.ts';
 import type { Catalog } from './schema/catalog/catalog.ts';
@@ -31,7 +31,6 @@ import type { StreamDecoder } from './statement/source-stream.ts';
 
 export interface SqlOptions extends SingleServerOptions, GatewayOptions {
   readonly onEventFailure?: EventFailureListener | undefined;
-  readonly onBackfillFailure?: BackfillFailureListener | undefined;
   /** Creates the decoder for a connection to a replication source. Without it, this server cannot be a replica. */
   readonly openSourceDecoder?: (() => StreamDecoder) | undefined;
   /** Enables helper processes for expensive queries. Without it, all queries run in this process. */
@@ -47,6 +46,8 @@ export interface SqlLayer {
   readonly context: ServerContext;
   /** Finishes a rolling upgrade. Undefined on a single server. */
   readonly upgrade: FeatureUpgrade | undefined;
+  /** Copies the tables of earlier releases into the current format. */
+  readonly migrator: TableMigrator;
   readonly sessions: SqlSessionFactory;
   readonly offload: QueryOffloader | undefined;
   readonly columnar: { readonly replicas: ColumnarReplicas; readonly queries: ColumnarQueries } | undefined;
@@ -120,8 +121,11 @@ export async function openSql(given: SqlOptions): Promise<SqlLayer> {
   const slots = context.binlog && new SlotTracker(context, storage, context.binlog);
   slots?.start();
   const sessions = new SqlSessionFactory(context);
-  const jobs = new DdlJobRunner(env, catalog, sessions, options.onBackfillFailure);
+  const migrator = new TableMigrator(env, catalog, sessions, options.logger);
+  const jobs = new DdlJobRunner(env, catalog, sessions, migrator);
   jobs.start();
+  migrator.start();
+  await migrator.waitIfSmall();
   const events = new EventScheduler(context, catalog, sessions, options);
   events.start();
   const expiry = new TtlScheduler(context, catalog, sessions, options.logger);
@@ -135,6 +139,7 @@ export async function openSql(given: SqlOptions): Promise<SqlLayer> {
     catalog,
     context,
     upgrade,
+    migrator,
     sessions,
     offload,
     columnar: replicas && queries && { replicas, queries },
@@ -147,9 +152,11 @@ export async function openSql(given: SqlOptions): Promise<SqlLayer> {
       await deployment.recoverIds();
       await applyRestoredSettings(context);
       await statistics.reload();
+      await migrator.waitIfSmall();
     },
     close: async () => {
       await upgrade?.close();
+      await migrator.close();
       await events.close();
       await expiry.close();
       await placement.close();

@@ -14,7 +14,6 @@ import {
   type StreamDecoder,
   type TransactionEnd,
   versionIdOf,
-  writesLegacyKeys,
 } from '../../sql/index.ts';
 import { inflateFrom, payloadEvents } from '../format/compressed-events.ts';
 import { DamagedLog, type ParsedEvent, readEvent } from '../format/event-reader.ts';
@@ -70,8 +69,7 @@ interface OpenTransaction {
 function serverOf(formatDescription: Buffer, known: SourceDefaults): SourceServer {
   const versionText = formatDescription.toString('latin1', SERVER_VERSION_OFFSETS.at, SERVER_VERSION_OFFSETS.end);
   const product = versionText.includes('MariaDB') ? 'mariadb' : versionText.includes('Shoal') ? 'shoal' : 'mysql';
-  const keys = writesLegacyKeys(versionText) && { writesLegacyKeys: true as const };
-  return { product: known.product ?? product, version: versionIdOf(versionText), ...keys };
+  return { product: known.product ?? product, version: versionIdOf(versionText) };
 }
 
 export class SourceDecoder implements StreamDecoder {

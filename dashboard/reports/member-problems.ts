@@ -37,6 +37,7 @@ export function memberProblems(reports: readonly MemberReport[], pd: PdHealth, o
       return found.length > 0 ? found : storeConnectivityProblems(store, reports);
     }),
     ...reports.flatMap((report) => processProblems(report, pd)),
+    ...migrationProblems(reports),
     ...clockProblems(reports),
     ...timeZoneProblems(reports),
     ...certificateProblems(reports),
@@ -123,6 +124,24 @@ function figureByProcess<T>(
     if (figure !== undefined) figures.set(processAddressOf(report), figure);
   }
   return [...figures].sort();
+}
+
+/** All gateways have the same tables, and each counts the rows of its own copies. */
+function migrationProblems(reports: readonly MemberReport[]): readonly Problem[] {
+  const all = figureByProcess(reports, ({ migration }) => migration).map(([, status]) => status);
+  const repairs = (all[0]?.tablesToRepair ?? []).map(({ database, table, suspendedKeys, hasLostPartitions }) => {
+    const keys = suspendedKeys.map((name) => `has duplicates in its key ${name}`);
+    const faults = [...keys, ...(hasLostPartitions ? ['has lost its partitions'] : [])].join(' and ');
+    const subject = { table: { database, name: table } };
+    return problem('table-needs-repair', `Since its migration, the table ${database}.${table} ${faults}`, subject);
+  });
+  const left = Math.max(0, ...all.map(({ tablesLeft }) => tablesLeft));
+  if (left === 0) return repairs;
+  const rows = all.reduce((sum, { rowsCopied }) => sum + rowsCopied, 0);
+  const errno = all.find((status) => status.errno !== undefined)?.errno;
+  const state = errno === undefined ? `the running copies have ${rows} rows` : `a copy has failed with error ${errno}`;
+  const tables = left === 1 ? '1 table of an earlier release is' : `${left} tables of an earlier release are`;
+  return [problem('migration-unfinished', `${tables} not migrated yet: ${state}`), ...repairs];
 }
 
 function clockProblems(reports: readonly MemberReport[]): readonly Problem[] {

@@ -1,6 +1,7 @@
 /** The samples of its metrics that each process records, and reports under the topic `metrics`. */
 
 import type { RegionFault } from '../../pd/index.ts';
+import type { MigrationStatus } from '../../sql/index.ts';
 
 export const SAMPLE_INTERVAL_MS = 10_000;
 
@@ -72,6 +73,8 @@ export interface MetricReport {
   readonly unreachableStores?: readonly number[] | undefined;
   /** Is 1 if the process has refused the current files of its cluster certificate. */
   readonly certificateReloadFailed?: number | undefined;
+  /** Gateways report it. */
+  readonly migration?: MigrationStatus | undefined;
   /** The release of the time zone database that the process uses. */
   readonly timeZoneData?: string | undefined;
   /** The seconds until each TLS certificate of the process expires, by its use. */

@@ -12,7 +12,7 @@ import { groupByNode, nodesIn } from '../reports/nodes.ts';
 import { PdObserver } from '../reports/pd-health.ts';
 import type { MetricReport, Sample } from '../reports/samples.ts';
 import { historyOf, loadOf } from './graphs.ts';
-import { type HeatRequest, heatMapOf } from './heat-map.ts';
+import { type HeatAccess, type HeatRequest, heatMapOf } from './heat-map.ts';
 import { MemberHistories } from './member-reports.ts';
 import { TtlCachedResult } from './shared-result.ts';
 import { TableNames } from './table-names.ts';
@@ -57,7 +57,7 @@ export class ClusterMonitor {
   }
 
   /** `ownFailure` resolves to the reason why this gateway's health check fails, if it does. */
-  async status(ownFailure: Promise<string | undefined>): Promise<ClusterStatus> {
+  async status(ownFailure: Promise<string | undefined>, access: Pick<HeatAccess, 'seesTable'>): Promise<ClusterStatus> {
     const { found, reports, members, load } = await this.#status.get().catch(
       (error: unknown): ClusterSnapshot => ({
         found: [problem('server-unavailable', `The members are shown as last seen: ${messageOf(error)}`)],
@@ -69,7 +69,12 @@ export class ClusterMonitor {
     const failure = await ownFailure;
     const own =
       failure === undefined ? [] : [problem('server-unavailable', `This server cannot run queries: ${failure}`)];
-    const { state, problems } = healthOf(groupByNode([...own, ...found], reports));
+    const shown = found.map((one) =>
+      one.table === undefined || access.seesTable(one.table.database, one.table.name)
+        ? one
+        : problem(one.condition, 'A table that this account cannot see needs a repair'),
+    );
+    const { state, problems } = healthOf(groupByNode([...own, ...shown], reports));
     const isTikv = this.#sql.context.cluster?.isTikv === true;
     return {
       state,

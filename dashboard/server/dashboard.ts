@@ -196,7 +196,9 @@ export class Dashboard {
     const digests = this.#searchedView(statements);
     return {
       status: async (_, visitor) => ({
-        ...(await monitor.status(problem())),
+        ...(await monitor.status(problem(), {
+          seesTable: (...name) => new VisibleData(sql, visitor).seesTable(...name),
+        })),
         ...address,
         gateway: sql.context.address,
         user: visitor.isLoggedIn ? visitor.user : null,

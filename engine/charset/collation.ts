@@ -32,10 +32,10 @@ export interface Collation {
   readonly sortLength: number;
   readonly padSpace: boolean;
   /**
-   * The legacy variant of a language-specific collation, which sorts in the root order of its family. Columns created
-   * before tailorings were supported have their keys in that order. Absent if there is no difference.
+   * The variant of a language-specific collation that sorts in the root order of its family, as the words of FULLTEXT
+   * indexes do. Absent in other collations.
    */
-  readonly stored?: Collation;
+  readonly root?: Collation;
   /** True when equal strings are equal bytes, so that keys can skip the sort key. */
   readonly isBinary: boolean;
   /**
@@ -49,8 +49,8 @@ export interface Collation {
    * `engine/encoding/padded-order.ts` corrects for that.
    */
   sortKey(text: string): string;
-  /** The sort key in keys of format 1 (`engine/encoding/legacy-keys.ts`). Undefined if it is always `sortKey`. */
-  readonly legacySortKey: ((text: string) => string) | undefined;
+  /** Like `sortKey`, but it keeps trailing characters that only equal a space. Undefined if the collation has none. */
+  readonly untrimmedSortKey: ((text: string) => string) | undefined;
   /**
    * Computes an abbreviated sort key: a number that is smaller only if `compare` also says smaller. It skips the first
    * `from` characters, which all strings must share. Undefined if the collation has none, for example because of

@@ -4,8 +4,7 @@
  * These orders are exact, with weights taken from a real server: all `_bin` collations, `binary`, the single-byte
  * character sets, `_general_ci` of the Unicode character sets, utf8mb4_unicode_ci (UCA 4.0.0), and utf8mb4_0900_ai_ci,
  * _as_ci and _as_cs (UCA 9.0.0). Language-specific Unicode collations are tailored (`tailored-order.ts`).
- * Columns created before tailorings were supported keep the root order; see `Collation.stored`.
- * gbk and gb18030 sort by pinyin. Their older columns, and the `_ci` collations of other East Asian multi-byte sets,
+ * gbk and gb18030 sort by pinyin. The `_ci` collations of other East Asian multi-byte sets
  * fold case and compare encoded bytes.
  */
 
@@ -118,7 +117,7 @@ export const COMPLETE_CHARSETS: ReadonlySet<string> = new Set([
   'binary',
 ]);
 
-/** Returns the number of levels in the root order of a 0900 collation. The legacy variant of `_ks` has only one. */
+/** Returns the number of levels in the root order of a 0900 collation. That of `_ks` has only one. */
 function comparisonLevelCount(name: string): number {
   return name.endsWith('_as_cs') ? 3 : name.endsWith('_as_ci') ? 2 : 1;
 }
@@ -170,7 +169,7 @@ function makeCollation(row: (typeof collationRows)[number]): Collation {
   const root = lazyCollation(row, () => orderOf(name, charset(), padSpace));
   if (!hasTailoredOrder(name, charsetName)) return root;
   const own = lazyCollation(row, () => languageOrder(name, charset()));
-  return Object.assign(own, { stored: root });
+  return Object.assign(own, { root });
 }
 
 /** No collation ignores this character or has it in a contraction, so the spaces before it are not padding. */
@@ -200,8 +199,8 @@ function lazyCollation(
     isBinary: charsetName === 'binary' || (name.endsWith('_bin') && !padSpace),
     compare: (left, right) => get().compare(left, right),
     sortKey: (text) => get().sortKey(text),
-    get legacySortKey() {
-      return padSpace ? get().legacySortKey : undefined;
+    get untrimmedSortKey() {
+      return padSpace ? get().untrimmedSortKey : undefined;
     },
     get head() {
       return get().head;
@@ -234,14 +233,9 @@ const collations: readonly Collation[] = collationRows.map(makeCollation);
 const byName = new Map(collations.map((collation) => [collation.name, collation]));
 const byId = new Map(collations.map((collation) => [collation.id, collation]));
 
-/** Returns the variant of the collation that columns use if they were created before tailorings were supported. */
-export function legacyCollationVariant(collation: Collation): Collation {
-  return collation.stored ?? collation;
-}
-
-/** Returns whether it is a Japanese or Chinese 0900 collation, which got its own order later than the others. */
-export function hasEastAsianTailoring({ name }: Collation): boolean {
-  return name.startsWith('utf8mb4_ja_') || name.startsWith('utf8mb4_zh_');
+/** Returns the collation without the rules of its language. */
+export function rootOrderOf(collation: Collation): Collation {
+  return collation.root ?? collation;
 }
 
 const INEXACT_ORDERS = /_czech_cs$|_da_0900_as_cs$|_tolower_ci$|_mysql500_ci$|^gb18030_unicode_520_ci$/;

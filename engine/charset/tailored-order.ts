@@ -45,13 +45,13 @@ function withContractions(order: WeightedOrder, contractions: readonly string[])
   const places = new Map(contractions.map((text, i) => [text, String.fromCharCode(FIRST_SURROGATE + i)]));
   const pattern = new RegExp(contractions.join('|'), 'g');
   const prepare = (text: string): string => text.replace(pattern, (found) => places.get(found) ?? found);
-  const { groupKeys, legacySortKey, search, matchesSupplementaryByCode } = order;
+  const { groupKeys, untrimmedSortKey, search, matchesSupplementaryByCode } = order;
   return {
     matchesSupplementaryByCode,
     search: search && searchWithContractions(search, pattern, prepare),
     compare: (left, right) => (left === right ? 0 : order.compare(prepare(left), prepare(right))),
     sortKey: (text) => order.sortKey(prepare(text)),
-    legacySortKey: legacySortKey && ((text) => legacySortKey(prepare(text))),
+    untrimmedSortKey: untrimmedSortKey && ((text) => untrimmedSortKey(prepare(text))),
     groupKeys: groupKeys && {
       ascii: (text) => groupKeys.ascii(prepare(text)),
       any: (text) => groupKeys.any(prepare(text)),

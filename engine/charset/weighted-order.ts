@@ -27,8 +27,8 @@ export interface WeightedOrderOptions {
 export interface WeightedOrder {
   compare(left: string, right: string): number;
   sortKey(text: string): string;
-  /** See `Collation.legacySortKey`. */
-  readonly legacySortKey?: ((text: string) => string) | undefined;
+  /** See `Collation.untrimmedSortKey`. */
+  readonly untrimmedSortKey?: ((text: string) => string) | undefined;
   /** See `Collation.groupKey`. Undefined for orders without a table of ASCII weights. */
   readonly groupKeys?: GroupKeys | undefined;
   /** See `Collation.head`. */
@@ -232,7 +232,7 @@ export function weightedOrder(options: WeightedOrderOptions): WeightedOrder {
   return {
     compare,
     sortKey: options.hasOtherSpaces === true ? keyWithoutPadding : keyWithoutEndSpaces,
-    legacySortKey: options.hasOtherSpaces === true ? keyWithoutEndSpaces : undefined,
+    untrimmedSortKey: options.hasOtherSpaces === true ? keyWithoutEndSpaces : undefined,
     groupKeys,
     head: weightedAbbreviator(primary, padSpace),
     primaryWeights: primary,

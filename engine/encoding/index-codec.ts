@@ -231,7 +231,7 @@ export class IndexCodec {
     const { type } = this.#columns[position] as ColumnInfo;
     assert(part !== undefined, 'the position must be that of an index column');
     const datum = columnValueToKeyDatum(value, type, part.prefixLength, zone);
-    return encodeKeyPart(datum, type, part.descending, this.index.hasLegacyKeys);
+    return encodeKeyPart(datum, type, part.descending);
   }
 
   #encodeIndexValue(row: readonly Datum[], handle: Handle, distinct: boolean, zone: TimeZone): Buffer {
@@ -406,7 +406,7 @@ export function encodeHandleValues(table: TableInfo, values: readonly Datum[], z
     const column = part && table.columns[part.columnOffset];
     assert(part !== undefined && column !== undefined, 'a handle value has a primary key column');
     const datum = columnValueToKeyDatum(value, column.type, part.prefixLength, zone);
-    handle += encodeKeyPart(datum, column.type, false, primary?.hasLegacyKeys);
+    handle += encodeKeyPart(datum, column.type, false);
   });
   return handle;
 }

@@ -56,6 +56,9 @@ export function stringSortKey(text: string, type: FieldType): string {
   return type.collation.isBinary ? textToBinary(text) : type.collation.sortKey(text);
 }
 
+/** The number of the format of strings in keys. */
+export const STRING_KEY_FORMAT = 2;
+
 export function encodeKeyDatum(value: Datum, type: FieldType): string {
   if (value === null) return NULL_FLAG;
   switch (type.class) {
@@ -85,15 +88,9 @@ export function encodeKeyDatum(value: Datum, type: FieldType): string {
   }
 }
 
-/** Like `encodeKeyDatum`, in key format 1. See `legacy-keys.ts`. */
-export function encodeLegacyKeyDatum(value: Datum, type: FieldType): string {
-  const sortKey = value !== null && type.class === 'string' ? type.collation.legacySortKey : undefined;
-  return sortKey === undefined ? encodeKeyDatum(value, type) : BYTES_FLAG + encodeBytes(sortKey(value as string));
-}
-
 /** Encodes one index part in ascending or descending order. */
-export function encodeKeyPart(value: Datum, type: FieldType, descending: boolean, isLegacy = false): string {
-  const encoded = isLegacy ? encodeLegacyKeyDatum(value, type) : encodeKeyDatum(value, type);
+export function encodeKeyPart(value: Datum, type: FieldType, descending: boolean): string {
+  const encoded = encodeKeyDatum(value, type);
   return descending ? invertBytes(encoded) : encoded;
 }
 

@@ -66,8 +66,7 @@ function dominantCollation(left: CollationDerivation, right: CollationDerivation
 
 function dominantWithinCharset(left: CollationDerivation, right: CollationDerivation): CollationDerivation | undefined {
   if (left.coercibility !== right.coercibility) return left.coercibility < right.coercibility ? left : right;
-  // Prefer the legacy variant of a collation, in which older columns are sorted.
-  if (left.collation.id === right.collation.id) return left.collation.stored === undefined ? right : left;
+  if (left.collation.id === right.collation.id) return left;
   if (left.coercibility === 0) return undefined;
   if (left.collation.name.endsWith('_bin')) return left;
   if (right.collation.name.endsWith('_bin')) return right;

@@ -5,7 +5,7 @@
 
 import { memoized, type Steps } from '../../base/index.ts';
 import type { Collation } from '../charset/collation.ts';
-import { legacyCollationVariant } from '../charset/collations.ts';
+import { rootOrderOf } from '../charset/collations.ts';
 import { characterCount } from '../types/field-types.ts';
 
 /** The parser of an index. Undefined means the built-in one. */
@@ -44,7 +44,7 @@ export class FulltextTokenizer {
   constructor(collation: Collation, parser: WordParser, hasStopwords: boolean) {
     this.hasStopwords = hasStopwords;
     this.parser = parser;
-    this.#collation = legacyCollationVariant(collation);
+    this.#collation = rootOrderOf(collation);
     this.#keepsCase = collation.name.endsWith('_bin');
   }
 
@@ -94,7 +94,7 @@ export class FulltextTokenizer {
       const { isBinary } = this.#collation;
       key = isBinary
         ? Buffer.from(character, 'utf8').toString('latin1')
-        : (this.#collation.legacySortKey ?? this.#collation.sortKey)(character);
+        : (this.#collation.untrimmedSortKey ?? this.#collation.sortKey)(character);
       this.#keyByCharacter.set(character, key);
     }
     return key;

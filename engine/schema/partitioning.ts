@@ -16,17 +16,12 @@ export interface PartitionRule {
   readonly columns: readonly string[];
   /** KEY ALGORITHM = 1 hashes numbers as MySQL 5.1 did. */
   readonly algorithm?: 1 | undefined;
-  /**
-   * RANGE COLUMNS compares PAD SPACE strings as SQL does. Without it they are compared in key order, by which versions
-   * before 0.15.0 placed the rows.
-   */
-  readonly padsStrings?: true | undefined;
-  /** The format of the string keys that KEY hashes. If it is absent, they are legacy keys. */
-  readonly keyFormat?: number | undefined;
 }
 
 export interface PartitioningInfo extends PartitionRule {
   readonly subpartitions?: PartitionRule | undefined;
+  /** Rows may be in other partitions than the rules say. See `TableInfo.oldFormat`. */
+  readonly isOutdated?: true | undefined;
   /** Never empty. */
   readonly partitions: readonly PartitionInfo[];
   /** How the partitions were specified, which SHOW CREATE TABLE reproduces. */

@@ -65,6 +65,13 @@ export interface TableInfo {
   readonly job?: number | undefined;
   /** The id of the key range in which writers record the rows they change while the table is being rebuilt. */
   readonly notesId?: TableId | undefined;
+  /**
+   * Present until a table of an earlier release is migrated. Meanwhile it cannot be written or locked, and queries use no
+   * index or partitioning that `isOutdated`. Only the reader of old definitions knows what `stored` holds.
+   */
+  readonly oldFormat?: { readonly migrations: readonly string[]; readonly stored: unknown } | undefined;
+  /** A migration has removed the partitioning, because the rows did not fit it. */
+  readonly hasLostPartitions?: true | undefined;
   readonly nextColumnId: number;
   readonly nextIndexId: number;
   /** Seconds since the epoch, for information_schema. */
@@ -180,17 +187,12 @@ export interface IndexInfo {
   readonly global?: boolean | undefined;
   /** Whether the index was created implicitly for a foreign key. It is dropped when another index can serve the key. */
   readonly implied?: boolean | undefined;
-  /**
-   * Whether a FULLTEXT index has stored entries. Those created by earlier versions have none, and are searched by a
-   * table scan.
-   */
-  readonly hasWords?: boolean | undefined;
   /** The FULLTEXT index was created with innodb_ft_enable_stopword off, so it treats stopwords like other words. */
   readonly hasStopwords?: boolean | undefined;
-  /** The format of a SPATIAL index's entries. It is absent if the index has none, and is then neither read nor written. */
-  readonly spatialFormat?: number | undefined;
-  /** Equal strings may have different keys in this index. See `engine/encoding/legacy-keys.ts`. */
-  readonly hasLegacyKeys?: true | undefined;
+  /** Its entries are missing or in another format, and it may have duplicates. See `TableInfo.oldFormat`. */
+  readonly isOutdated?: true | undefined;
+  /** The kind of key that the index was, until a migration found duplicates in it. Writers refuse further ones. */
+  readonly suspended?: 'primary' | 'unique' | undefined;
   /**
    * The reading transaction sees two rows with one value of this unique index: one of its snapshot, and one that it has
    * written. The flag is never stored.
@@ -254,12 +256,7 @@ export function isClusteredKey(index: IndexInfo): boolean {
 
 /** Returns true for an index that has exactly one entry for each row. */
 export function hasEntryPerRow(index: IndexInfo): boolean {
-  return isOrderedIndex(index) || index.spatialFormat !== undefined;
-}
-
-/** Returns true for a SPATIAL index that awaits its backfill. */
-export function lacksSpatialEntries({ kind, spatialFormat }: IndexInfo): boolean {
-  return kind === 'spatial' && spatialFormat === undefined;
+  return isOrderedIndex(index) || index.kind === 'spatial';
 }
 
 export function isVectorIndex(index: IndexInfo): index is IndexInfo & { readonly metric: IndexMetric } {

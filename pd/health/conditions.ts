@@ -111,6 +111,16 @@ export const CONDITIONS = {
     remedy:
       'SHOW BACKUPS and SHOW BACKUP LOGS STATUS show the reason. Check that the servers can write to the target, and take a new backup.',
   },
+  'migration-unfinished': {
+    severity: 'degraded',
+    remedy:
+      'Wait. Until a table is copied, writes to it wait and queries may scan it. ADMIN SHOW DDL JOBS shows the progress, and the reason for a failure. The copy needs disk space.',
+  },
+  'table-needs-repair': {
+    severity: 'degraded',
+    remedy:
+      'No row is lost. CHECK TABLE names the duplicates. Change or delete them, and run ALTER TABLE … FORCE, which restores the keys. ALTER TABLE … PARTITION BY brings partitions back.',
+  },
   'clock-skew': {
     severity: 'degraded',
     remedy:
@@ -149,6 +159,8 @@ export interface ProblemSubject {
   readonly storeId?: number | undefined;
   /** The host:port of the process. */
   readonly address?: string | undefined;
+  /** The table that the message names. */
+  readonly table?: { readonly database: string; readonly name: string } | undefined;
   /** The first of the affected regions. */
   readonly regionIds?: readonly number[] | undefined;
 }

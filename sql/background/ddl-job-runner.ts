@@ -1,8 +1,8 @@
 /**
  * Resumes DDL jobs whose owner process has died. One server takes over each job in a transaction and re-executes its
  * statement with the original session settings. The statement then continues the job from its saved progress
- * (`ddl/online-job.ts`). A job that cannot be resumed is rolled back. The runner also starts the backfill of old
- * spatial indexes, and deletes the index entries that an interrupted removal of partitions has left.
+ * (`ddl/online-job.ts`). A job that cannot be resumed is rolled back. The runner also deletes
+ * the index entries that an interrupted removal of partitions has left.
  */
 
 import type { Env, PeriodicTask } from '../../base/index.ts';
@@ -15,31 +15,34 @@ import { deleteAbandonedEntries } from '../execution/ddl/partitions/leftover-ent
 import { encodeRecord, readRecord } from '../metadata/json-records.ts';
 import { runningJobKey } from '../metadata/meta-keys.ts';
 import { inTransaction } from '../metadata/metadata-transaction.ts';
+import type { TableMigrator } from '../migrations/table-migrator.ts';
+import { MIGRATION_JOB_TYPE } from '../migrations/table-rebuild.ts';
 import { runWithValues } from '../protocol/mysql/bound-query.ts';
 import type { Catalog } from '../schema/catalog/catalog.ts';
 import type { DdlJob } from '../schema/catalog/ddl-job.ts';
 import { runningJobsOf } from '../schema/catalog/job-list.ts';
 import { JobOwnershipLostError, JobRecorder } from '../schema/catalog/job-recorder.ts';
+import { tableBeforeJob } from '../schema/catalog/job-rollback.ts';
+import { hasWrittenCurrentKeys } from '../schema/catalog/old-table-formats.ts';
 import type { ClientSession } from '../session/dispatch/client-session.ts';
 import { openInternalSession, resultOf } from '../session/dispatch/internal-session.ts';
 import type { SqlSessionFactory } from '../session/dispatch/session-factory.ts';
 import { INTERNAL_CONNECTION_ID } from '../session/monitoring/process-list.ts';
 import { CapturingWriter } from '../session/state/capture.ts';
 import { REPLAY_SETTINGS } from '../statement/compatibility.ts';
-import { type BackfillFailureListener, SpatialBackfill } from './spatial-backfill.ts';
 
 const POLL_MS = 2_000;
 
 export class DdlJobRunner {
   readonly #catalog: Catalog;
   readonly #sessions: SqlSessionFactory;
-  readonly #spatialBackfill: SpatialBackfill;
+  readonly #migrator: TableMigrator;
   readonly #pollTask: PeriodicTask;
   #session: ClientSession | undefined;
   #hasSeenJobs = false;
 
-  constructor(env: Env, catalog: Catalog, sessions: SqlSessionFactory, onBackfillFailure?: BackfillFailureListener) {
-    this.#spatialBackfill = new SpatialBackfill(catalog, sessions, onBackfillFailure);
+  constructor(env: Env, catalog: Catalog, sessions: SqlSessionFactory, migrator: TableMigrator) {
+    this.#migrator = migrator;
     this.#catalog = catalog;
     this.#sessions = sessions;
     this.#pollTask = noticeTriggeredTask({
@@ -48,7 +51,7 @@ export class DdlJobRunner {
       topics: ['schema', 'gateways'],
       pollMs: POLL_MS,
       delayMs: POLL_MS,
-      notifiedMs: () => (this.#hasSeenJobs || !this.#spatialBackfill.isComplete ? POLL_MS : LOST_NOTICE_MS),
+      notifiedMs: () => (this.#hasSeenJobs ? POLL_MS : LOST_NOTICE_MS),
       round: () => this.#poll(),
     });
   }
@@ -63,7 +66,6 @@ export class DdlJobRunner {
     this.#catalog.isClosing = true;
     this.#session?.kill('query');
     await this.#pollTask.untilIdle();
-    await this.#spatialBackfill.close();
   }
 
   async #poll(): Promise<void> {
@@ -80,7 +82,6 @@ export class DdlJobRunner {
     };
     if (!this.#pollTask.isClosed && (await deleteAbandonedEntries(this.#catalog, stopIfClosed)))
       this.#hasSeenJobs = true;
-    if (!this.#pollTask.isClosed) await this.#spatialBackfill.poll();
   }
 
   /** Returns undefined if another server holds the job, or has taken it since it was `found`. */
@@ -100,10 +101,12 @@ export class DdlJobRunner {
   async #resumeOrRollBack(job: DdlJob): Promise<void> {
     await this.#catalog.reload();
     let failure: unknown = sqlErrors.cancelledDdlJob();
-    if (job.work !== undefined && job.state === 'running') {
+    const isMigration = job.type === MIGRATION_JOB_TYPE;
+    const isCurrent = job.work !== undefined && hasWrittenCurrentKeys(job.work, tableBeforeJob(job));
+    if ((isMigration || isCurrent) && job.state === 'running') {
       this.#catalog.resumed.set(job.id, job);
       try {
-        await this.#rerunJobStatement(job);
+        await (isMigration ? this.#migrator.resume(job) : this.#rerunJobStatement(job));
       } catch (error) {
         // The statement has rolled back its job, or failed before reaching it.
         if (!(error instanceof SqlError)) throw error;

@@ -9,7 +9,7 @@ import { checkIgnoredClauses } from '../execution/ddl/compatibility/ignored-clau
 import { withSessionMeaning } from '../execution/ddl/compatibility/session-meaning.ts';
 import type { RowCopier } from '../execution/ddl/create-table-select.ts';
 import { type DdlContext, qualify, storedDatabase } from '../execution/ddl/ddl-context.ts';
-import { withDdlLocks } from '../execution/ddl/ddl-locks.ts';
+import { untilAlteredTablesMigrated, withDdlLocks } from '../execution/ddl/ddl-locks.ts';
 import { executeDdl, outcomeWithRowCount } from '../execution/ddl/execute-ddl.ts';
 import { definerOf, routineInfo } from '../execution/ddl/program-statements.ts';
 import { loggedDefinition } from '../execution/ddl/program-text.ts';
@@ -56,6 +56,7 @@ async function routeDdl(statement: SchemaChange, run: DdlDispatchOptions): Promi
   const [told, source] = statementToRecord(rest, statement, run);
   const usesTemporary = usesTemporaryTables(statement, run);
   const job = jobRecorderOf(told, { source, statement: context }, run.catalog.gatewayId, usesTemporary);
+  await untilAlteredTablesMigrated(rest, run.catalog, context);
   const outcome = await withDdlLocks(rest, run.catalog, context, (held) => {
     const current = { ...clusterContext(run), job, ...held };
     return executeDdl(rest, current, (table, columns, select) => {

@@ -124,7 +124,8 @@ function canDeferIndex(index: IndexInfo): boolean {
 /** Returns whether a shadow table can be used. Triggers rule it out, because they can access anything. */
 function canUseShadowTable(schema: CatalogSnapshot, table: TableInfo): boolean {
   if (isTemporaryTable(table) || table.partitioning !== undefined || table.job !== undefined) return false;
-  return schema.triggersOf(table).length === 0 && !table.indexes.some((index) => index.unique && index.hasLegacyKeys);
+  if (table.oldFormat !== undefined || table.indexes.some(({ suspended }) => suspended !== undefined)) return false;
+  return schema.triggersOf(table).length === 0;
 }
 
 /** Foreign keys refer to tables by name, so their checks and actions would not see the shadow table. */

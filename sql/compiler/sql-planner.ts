@@ -328,7 +328,7 @@ export class SqlPlanner implements StatementPlanner {
         const isPoint = prepared.context.warnings.length === 0;
         const plan =
           (isPoint ? pointSelect(prepared) : undefined) ??
-          withReplanCheck(new SelectPlan(prepared).withMetadataLocks(this.catalog.locks.metadataLocks), values);
+          withReplanCheck(new SelectPlan(prepared).withMetadataLocks(this.catalog), values);
         return this.#mayUseColumnarReplica(prepared) ? this.#withReplicaReplanCheck(plan, epoch) : plan;
       }
       case 'insert': {
@@ -380,7 +380,7 @@ export class SqlPlanner implements StatementPlanner {
   /** Returns the test for tables whose columnar replica the session may read. */
   #columnarTables(request: PlanRequest): (table: TableInfo) => boolean {
     const { columns } = readEnginesOf(request);
-    return (table) => columns && this.#columnar?.isReady(table.id) === true;
+    return (table) => columns && table.oldFormat === undefined && this.#columnar?.isReady(table.id) === true;
   }
 
   /** Plans a query on the row store or on columnar replicas. Throws error 1815. */

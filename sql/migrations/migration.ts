@@ -2,6 +2,7 @@
 
 import type { Logger } from '../../base/index.ts';
 import type { Storage } from '../../tikv-lite/index.ts';
+import type { TableMigrationName } from '../schema/catalog/old-table-formats.ts';
 
 export interface RecordMigrationContext {
   readonly storage: Storage;
@@ -18,4 +19,13 @@ export interface RecordMigration {
   run(context: RecordMigrationContext): Promise<boolean>;
 }
 
-export type Migration = RecordMigration;
+/**
+ * Copies each table whose stored definition has its old format (`schema/catalog/old-table-formats.ts`). One copy does all
+ * the migrations that a table needs.
+ */
+export interface TableMigration {
+  readonly kind: 'tables';
+  readonly name: TableMigrationName;
+}
+
+export type Migration = RecordMigration | TableMigration;

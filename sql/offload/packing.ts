@@ -27,7 +27,7 @@ export class NotSerializableError extends Error {
 const TYPE_TAG = '§';
 
 type TaggedValue =
-  | { readonly [TYPE_TAG]: 'collation' | 'stored-collation' | 'charset'; readonly name: string }
+  | { readonly [TYPE_TAG]: 'collation' | 'charset'; readonly name: string }
   | { readonly [TYPE_TAG]: 'decimal'; readonly coefficient: number | bigint; readonly scale: number }
   | { readonly [TYPE_TAG]: 'date-time'; readonly date: number; readonly micros: number; readonly repeatSeconds: number }
   | { readonly [TYPE_TAG]: 'json'; readonly root: unknown };
@@ -39,11 +39,6 @@ function taggedSingletons(): Map<object, TaggedValue> {
   if (known !== undefined) return known;
   known = new Map();
   for (const charset of allCharsets()) known.set(charset, { [TYPE_TAG]: 'charset', name: charset.name });
-  for (const collation of allCollations()) {
-    if (collation.stored !== undefined) {
-      known.set(collation.stored, { [TYPE_TAG]: 'stored-collation', name: collation.name });
-    }
-  }
   for (const collation of allCollations()) known.set(collation, { [TYPE_TAG]: 'collation', name: collation.name });
   known.set(setNamesBinaryCollation, { [TYPE_TAG]: 'collation', name: 'utf8mb4_bin' });
   return known;
@@ -157,8 +152,6 @@ function reviveTaggedValue(marked: TaggedValue, restored: Map<object, object>): 
   switch (marked[TYPE_TAG]) {
     case 'collation':
       return findCollation(marked.name) as Collation;
-    case 'stored-collation':
-      return findCollation(marked.name)?.stored as Collation;
     case 'charset':
       return findCharset(marked.name) as Charset;
     case 'decimal':

@@ -35,8 +35,8 @@ export interface ReplicatedStep extends Pick<ReplicaProgress, 'epoch' | 'version
   readonly isRestore?: boolean | undefined;
   /** False for MySQL and MariaDB, whose DDL may compute other values for existing rows than Shoal's. */
   readonly isFromShoal?: boolean | undefined;
-  /** See `SourceServer.writesLegacyKeys`. */
-  readonly writesLegacyKeys?: true | undefined;
+  /** The keys, as `table.index`, in which the statement has met duplicates that its source had accepted. */
+  readonly duplicateKeys?: readonly string[] | undefined;
   /** MySQL ran the statement and used its time zone, as it does when it copies TIMESTAMP values. */
   readonly mayBeMysqlCopy?: boolean | undefined;
   readonly after: AppliedPosition;

@@ -26,8 +26,6 @@ export interface SourceServer {
   readonly product: 'mysql' | 'mariadb' | 'shoal';
   /** As in version comments: 80030 is 8.0.30. */
   readonly version: number;
-  /** It is a Shoal whose tables have legacy keys, and so may have rows that are duplicates in the current format. */
-  readonly writesLegacyKeys?: true;
 }
 
 /** The settings of a source that affect the meaning of its events and are not logged. */

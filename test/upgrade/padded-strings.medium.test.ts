@@ -9,8 +9,6 @@ import { test } from 'node:test';
 import { Shoal, Snapshot } from '../../embedded/index.ts';
 
 const SNAPSHOT = join(import.meta.dirname, '..', '..', '..', 'test', 'upgrade', 'padded-strings-0.14.5.snapshot');
-const PARTITIONING =
-  "PARTITION BY RANGE COLUMNS (s) (PARTITION low VALUES LESS THAN ('m'), PARTITION high VALUES LESS THAN (MAXVALUE))";
 
 async function valuesOf(db: Shoal, sql: string): Promise<string> {
   return (await db.query(sql)).rows.flatMap((row) => Object.values(row)).join();
@@ -32,10 +30,8 @@ test('indexes and partitions of Shoal 0.14.5 return their rows in comparison ord
   }
 });
 
-test('a partitioned table of Shoal 0.14.5 keeps its placement until PARTITION BY copies it', async () => {
+test('the migration moves the rows of Shoal 0.14.5 into the partitions where MySQL has them', async () => {
   await using db = await Shoal.create({ from: await Snapshot.load(SNAPSHOT) });
-  assert.equal(await valuesOf(db, 'SELECT COUNT(*) FROM ranged PARTITION (low)'), '2');
-  await db.query(`ALTER TABLE ranged ${PARTITIONING}`);
-  await using reopened = await Shoal.create({ from: await db.snapshot() });
-  assert.equal(await valuesOf(reopened, "SELECT id FROM ranged PARTITION (low) WHERE s = 'm\r'"), '3');
+  await db.query('ADMIN CHECK TABLE ranged');
+  assert.equal(await valuesOf(db, 'SELECT id FROM ranged PARTITION (low) ORDER BY id'), '1,2,3');
 });

@@ -1,5 +1,6 @@
 /** Writes the contents of the stored fixtures, and reads them back for comparison. */
 
+import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Connection, createConnection, type RowDataPacket } from 'mysql2/promise';
@@ -73,6 +74,16 @@ export async function show(connection: Connection): Promise<Record<string, unkno
     shown[sql] = await rowsOf(connection, sql);
   }
   return shown;
+}
+
+/** Returns the number of rows and a hash of their bytes for each table. It needs nothing that the earliest versions lack. */
+export async function checksumsOf(connection: Connection, database: string): Promise<Record<string, string>> {
+  const checksums: Record<string, string> = {};
+  for (const [table] of await rowsOf(connection, `SHOW TABLES FROM ${database}`)) {
+    const rows = (await rowsOf(connection, `SELECT * FROM ${database}.\`${table}\``)).map((row) => JSON.stringify(row));
+    checksums[`${table}`] = `${rows.length} ${createHash('md5').update(rows.sort().join()).digest('hex')}`;
+  }
+  return checksums;
 }
 
 /** Returns the contents that the scripts produce on the current version. */

@@ -1,5 +1,5 @@
 /**
- * Tests the string keys that Shoal 0.18.0 wrote, before and after their rebuild. `string-keys/*.sql` made the tables.
+ * Tests the string keys that Shoal 0.18.0 wrote, during and after their migration. `string-keys/*.sql` made the tables.
  * Those named `by_…` have the rows of `plain`, which has no index on its strings and gives the expected results.
  */
 
@@ -7,8 +7,11 @@ import assert from 'node:assert/strict';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { realEnv, withResolvers } from '../../base/index.ts';
 import { Shoal } from '../../embedded/index.ts';
+import { type BackedServer, openBackedServer } from '../backup/backed-server.ts';
 import { unpackDirectory } from '../support/packed-directory.ts';
+import { eventually } from './followers.ts';
 import { FIXTURES } from './stored-contents.ts';
 
 const UNIQUE_TABLES = ['unique', 'primary', 'descending', 'expression', 'hash', 'range', 'global'].map(
@@ -29,7 +32,9 @@ const NAMES = [
   'none',
 ];
 
-type Database = Pick<Shoal, 'query'>;
+interface Database {
+  query(sql: string): Promise<{ readonly rows: readonly object[] }>;
+}
 
 async function openFixture(t: TestContext, database: string): Promise<Shoal> {
   const dataDir = await unpackDirectory(join(FIXTURES, 'string-keys', 'data'));
@@ -39,12 +44,30 @@ async function openFixture(t: TestContext, database: string): Promise<Shoal> {
   return db;
 }
 
+async function openEmptyServer(t: TestContext): Promise<{ server: BackedServer; backup: string }> {
+  const directory = await unpackDirectory(join(FIXTURES, 'string-keys', 'backup'));
+  const server = await openBackedServer(realEnv.disk, '22222222-2222-2222-2222-222222222222');
+  t.after(() => server[Symbol.asyncDispose]().then(() => rm(directory, { recursive: true })));
+  return { server, backup: `'local://${directory}'` };
+}
+
+/** Takes the DDL lock of each outdated table that appears, before its migration can. Returns the function that frees them. */
+function holdMigrations({ layer: { catalog } }: BackedServer): () => void {
+  const held = withResolvers();
+  catalog.listeners.add(({ added }) => {
+    for (const { info } of added)
+      if (info.oldFormat !== undefined && info.job === undefined)
+        void catalog.withDefinitions([info.id], { timeoutMs: 600_000 }, () => held.promise);
+  });
+  return held.resolve;
+}
+
 async function valuesOf(db: Database, sql: string): Promise<string> {
   return (await db.query(sql)).rows.flatMap(Object.values).join();
 }
 
 async function checkMessages(db: Database, table: string): Promise<readonly unknown[]> {
-  return (await db.query(`CHECK TABLE ${table}`)).rows.map((row) => row['Msg_text']);
+  return (await db.query(`CHECK TABLE ${table}`)).rows.map((row) => Object.values(row)[3]);
 }
 
 /** In each query, `$` stands for the table. */
@@ -113,102 +136,150 @@ async function checkManyRows(db: Database): Promise<void> {
   assert.equal(await valuesOf(db, 'SELECT COUNT(*) FROM (SELECT DISTINCT state FROM many) AS d'), '2');
 }
 
-test('indexes of 0.18.0 give correct results before and after ALTER TABLE … FORCE rebuilds them', async (t) => {
+test('the tables of 0.18.0 are migrated when their directory is opened', async (t) => {
   const db = await openFixture(t, 'places');
+  for (const table of [...TABLES, 'parent', 'child', 'many', 'words', 'links'])
+    assert.deepEqual(await checkMessages(db, table), ['OK'], table);
   await checkQueries(db, QUERIES);
   await checkWrites(db);
   await checkManyRows(db);
-  await db.query('CREATE TABLE later (name VARCHAR(20))');
-  await db.query("INSERT INTO later VALUES ('paris'), ('rome\u00a0')");
-  await db.query('ALTER TABLE later ADD FOREIGN KEY (name) REFERENCES parent (name)');
-  await db.query('DROP TABLE later');
-  await db.query('CREATE TABLE alike LIKE by_hash');
-  assert.deepEqual(await checkMessages(db, 'alike'), ['OK']);
-  for (const table of [...TABLES, 'parent', 'child', 'many']) {
-    const messages = await checkMessages(db, table);
-    assert.match(String(messages[0]), /^Index '\w+' has the key format of an earlier version.* FORCE\.$/, table);
-    assert.equal(messages.at(-1), 'OK');
-    await db.query(`ALTER TABLE ${table} FORCE`);
-    assert.deepEqual(await checkMessages(db, table), ['OK'], table);
-  }
-  await checkQueries(
-    db,
-    QUERIES.filter((query) => !/[<>]/.test(query)),
-  );
-  await checkWrites(db);
-  await checkManyRows(db);
+  assert.equal(await valuesOf(db, "SELECT id FROM twins.kana WHERE name = 'はし' ORDER BY id"), '1,2');
+  assert.equal(await valuesOf(db, 'SELECT zh FROM words ORDER BY zh'), '安,鑫,赵');
+  await db.query("INSERT INTO words (id, ja) VALUES (4, 'ばし'), (5, 'ハシ'), (6, 'ab')");
+  assert.match(await valuesOf(db, "EXPLAIN SELECT * FROM by_hash WHERE name = 'paris'"), /by_hash,p\d,const/);
 });
 
-test('a writer of a legacy index waits for a transaction that has written an equal value', async (t) => {
-  const db = await openFixture(t, 'places');
-  await using other = await db.session();
-  for (const table of ['by_unique', 'by_hash']) {
-    await db.query('BEGIN');
-    await db.query(`INSERT INTO ${table} VALUES (20, 'new\u00a0', 0)`);
-    const waiting = assert.rejects(other.query(`INSERT INTO places.${table} VALUES (21, 'new\u3000', 0)`), {
-      errno: 1062,
+test('a migration copies each outdated table once, and a second start copies nothing', async (t) => {
+  const dataDir = await unpackDirectory(join(FIXTURES, 'string-keys', 'data'));
+  t.after(() => rm(dataDir, { recursive: true }));
+  for (let start = 0; start < 2; start++) {
+    await using db = await Shoal.create({ dataDir });
+    await eventually(async () => {
+      const copies = `SELECT COUNT(*), SUM(row_count), SUM(table_name = 'plain') FROM information_schema.ddl_jobs
+        WHERE job_type = 'migrate table' AND db_name = 'places'`;
+      assert.equal(await valuesOf(db, copies), `14,${11 * 10 + 3000 + 3 + 2},0`);
     });
-    await db.query('COMMIT');
-    await waiting;
-    assert.equal(await valuesOf(db, `SELECT id FROM ${table} WHERE name = 'new'`), '20');
   }
 });
 
-test('duplicates of 0.18.0 stay readable and writable, CHECK TABLE names them, and a rebuild drops none', async (t) => {
+test('until a restored table is migrated, queries are answered correctly, and writers wait for it', async (t) => {
+  const { server, backup } = await openEmptyServer(t);
+  const release = holdMigrations(server);
+  t.after(release);
+  const db = server.sql;
+  await db.query(`RESTORE DATABASE places, twins FROM ${backup} BACKUP_TS = 'newest'`);
+  await db.query('USE places');
+  await checkQueries(db, QUERIES);
+  await checkManyRows(db);
+  assert.equal(await valuesOf(db, "SELECT id FROM twins.kana WHERE name = 'はし' ORDER BY id"), '1,2');
+  assert.equal(await valuesOf(db, "SELECT n FROM twins.codes WHERE name = 'a' ORDER BY n"), '1,2');
+  assert.equal(await valuesOf(db, 'SELECT COUNT(*) FROM twins.codes GROUP BY name ORDER BY name'), '2,1');
+  assert.equal(await valuesOf(db, 'SELECT COUNT(*) FROM twins.tags AS a LEFT JOIN twins.tags AS b USING (name)'), '5');
+  assert.equal(await valuesOf(db, 'SELECT zh FROM words ORDER BY zh'), '安,鑫,赵');
+  assert.equal(
+    await valuesOf(db, "SELECT id FROM links WHERE JSON_VALUE(doc, '$.code' RETURNING CHAR(9)) = 'ab3'"),
+    '',
+  );
+  await db.query('CREATE TABLE alike LIKE by_hash');
+  await db.query('INSERT INTO alike SELECT * FROM plain');
+  const before = await valuesOf(db, 'SELECT NOW(6)');
+
+  await db.query('SET lock_wait_timeout = 1');
+  for (const sql of [
+    "INSERT INTO by_unique VALUES (20, 'paris', 0)",
+    "SELECT * FROM by_primary WHERE name = 'paris' FOR UPDATE",
+    'LOCK TABLES by_hash WRITE',
+    'CREATE INDEX n ON by_pair (n)',
+  ])
+    await assert.rejects(db.query(sql), { errno: 1205 }, sql);
+  assert.equal(server.layer.migrator.status.tablesLeft, 17);
+
+  await db.query('SET lock_wait_timeout = DEFAULT');
+  const waiting = assert.rejects(db.query("INSERT INTO by_unique VALUES (20, 'paris', 0)"), { errno: 1062 });
+  release();
+  await waiting;
+  await checkWrites(db);
+  await db.query("DELETE FROM by_primary WHERE name IN ('paris', 'rome')");
+  assert.equal(await valuesOf(db, `SELECT id FROM by_primary AS OF TIMESTAMP '${before}' WHERE name = 'paris'`), '1');
+  await db.query(`FLASHBACK TABLE by_primary TO TIMESTAMP '${before}'`);
+  assert.equal(await valuesOf(db, 'SELECT id FROM by_primary ORDER BY id'), '1,2,3,4,5,6,7,8,9,10');
+  assert.deepEqual(await checkMessages(db, 'by_primary, alike'), ['OK', 'OK']);
+});
+
+test('a restore replays the duplicates in a binlog of 0.18.0', async (t) => {
+  const { server, backup } = await openEmptyServer(t);
+  const db = server.sql;
+  await db.query(`RESTORE DATABASE * FROM ${backup} RESTORED_TS = 'end'`);
+  await db.query(`RESTORE DATABASE twins AS again FROM ${backup} RESTORED_TS = 'end'`);
+  for (const database of ['twins', 'again']) {
+    assert.equal(await valuesOf(db, `SELECT id FROM ${database}.tags WHERE name = 'rome' ORDER BY id`), '3,4');
+    assert.equal(await valuesOf(db, `SELECT COUNT(*) FROM ${database}.late WHERE name = 'a'`), '2');
+    assert.match(String(await checkMessages(db, `${database}.late`)), /'former_primary' was a primary key/);
+  }
+  await db.query('USE places');
+  await checkWrites(db);
+  assert.doesNotMatch((await server.rows('SHOW BINLOG EVENTS')).join(), /MIGRATE|ALTER/);
+});
+
+test('a key with duplicates keeps its rows and refuses further ones, until ALTER TABLE restores it', async (t) => {
   const db = await openFixture(t, 'twins');
-  assert.equal(await valuesOf(db, "SELECT id FROM tags WHERE name = 'paris' ORDER BY id"), '1,2');
-  assert.equal(await valuesOf(db, "SELECT n FROM codes WHERE name = 'a' ORDER BY n"), '1,2');
-  assert.equal(await valuesOf(db, 'SELECT COUNT(*) FROM (SELECT DISTINCT name FROM tags) AS d'), '2');
-  assert.equal(await valuesOf(db, 'SELECT COUNT(*), MIN(n) FROM codes GROUP BY name ORDER BY name'), '2,1,1,3');
-  assert.equal(await valuesOf(db, 'SELECT COUNT(*) FROM tags AS a LEFT JOIN tags AS b USING (name)'), '8');
-  assert.equal(await valuesOf(db, 'SELECT n FROM tags GROUP BY name'), '0,0');
-  await db.query("UPDATE tags SET n = 1, name = UPPER(name) WHERE name = 'paris'");
-  await db.query('UPDATE codes SET n = n + 10');
-  assert.deepEqual((await checkMessages(db, 'tags')).slice(1), [
-    "Index 'k' has the duplicate entry 'PARIS' in the row with id = '1'.",
-    "Index 'k' has the duplicate entry 'PARIS<U+00A0>' in the row with id = '2'.",
+  assert.deepEqual(await checkMessages(db, 'tags'), [
+    "Index 'k' was a unique key until a migration found duplicates. Change or delete them, and run ALTER TABLE `tags` FORCE.",
+    "Index 'k' has the duplicate entry 'paris' in the row with id = '1'.",
+    "Index 'k' has the duplicate entry 'Paris<U+00A0>' in the row with id = '2'.",
     "Index 'k' has the duplicate entry 'rome' in the row with id = '3'.",
     "Index 'k' has the duplicate entry 'rome<U+00A0>' in the row with id = '4'.",
     'Change or delete the duplicates before the rebuild',
   ]);
-  assert.match(String(await checkMessages(db, 'codes')), /partitioning.*entry 'a<U\+3000>'\./);
-  assert.match(String(await checkMessages(db, 'kana')), /sort order.*'はし'.*'ハシ'/);
-  for (const [table, rows] of Object.entries({ tags: '4', codes: '3', kana: '2' })) {
-    await assert.rejects(db.query(`ALTER TABLE ${table} FORCE`), { errno: 1062 });
-    assert.equal(await valuesOf(db, `SELECT COUNT(*) FROM ${table}`), rows);
-  }
+  assert.equal(await valuesOf(db, "SELECT n FROM codes WHERE name = 'a' ORDER BY n"), '1,2');
+  await db.query("UPDATE tags SET n = 1, name = UPPER(name) WHERE name = 'paris'");
+  await db.query("INSERT INTO codes VALUES ('B', 0), ('c', 4) ON DUPLICATE KEY UPDATE n = n + 10");
+  await db.query("INSERT IGNORE INTO codes VALUES ('c', 0), ('d', 5), ('D', 0)");
+  await db.query("REPLACE INTO codes VALUES ('d', 6)");
+  await db.query('INSERT INTO kana VALUES (3, NULL), (4, NULL)');
+  for (const sql of [
+    "INSERT INTO kana VALUES (5, 'かき'), (6, 'カキ')",
+    "INSERT INTO codes VALUES ('b\u00a0', 0)",
+    "INSERT INTO late SELECT 'A'",
+    "UPDATE codes SET name = 'b' WHERE name = 'c'",
+    "UPDATE tags SET name = 'rome' WHERE id = 1",
+    ...['tags', 'codes', 'kana', 'late'].map((table) => `ALTER TABLE ${table} FORCE`),
+  ])
+    await assert.rejects(db.query(sql), { errno: 1062 }, sql);
+
   await db.query("UPDATE tags SET name = CONCAT('other', id) WHERE id IN (2, 4)");
   await db.query("DELETE FROM codes WHERE HEX(name) = '61E38080'");
+  await db.query('DELETE FROM kana WHERE id = 2');
+  await db.query('DELETE FROM late LIMIT 1');
   await db.query('ALTER TABLE tags ENGINE = InnoDB');
   await db.query('ALTER TABLE codes FORCE');
-  assert.deepEqual(await checkMessages(db, 'tags, codes'), ['OK', 'OK']);
-  assert.equal(await valuesOf(db, 'SELECT n FROM codes ORDER BY name'), '11,13');
+  await db.query('ALTER TABLE kana DROP KEY k, ADD UNIQUE k (name)');
+  await db.query('ALTER TABLE late ADD PRIMARY KEY (name)');
+  assert.deepEqual(await checkMessages(db, 'tags, codes, kana, late'), ['OK', 'OK', 'OK', 'OK']);
+  assert.match(await valuesOf(db, 'SHOW CREATE TABLE tags'), /UNIQUE KEY `k`/);
+  assert.match(await valuesOf(db, 'SHOW CREATE TABLE codes'), /PRIMARY KEY \(`name`\)\n/);
+  assert.equal(await valuesOf(db, 'SELECT n FROM codes ORDER BY name'), '1,13,4,6');
 });
 
-test('Japanese and Chinese columns of 0.18.0 keep their order until they are rebuilt', async (t) => {
-  const db = await openFixture(t, 'places');
-  const lookups = "SELECT id FROM words WHERE ja = 'はし' UNION ALL SELECT id FROM words WHERE zh = '鑫'";
-  assert.equal(await valuesOf(db, lookups), '1,3');
-  assert.equal(await valuesOf(db, 'SELECT zh FROM words ORDER BY zh'), '安,赵,鑫');
-  assert.match(await valuesOf(db, 'CHECK TABLE words FOR UPGRADE'), /Index 'ja'.*Index 'zh'.*Column 'ja'/);
-  await db.query('ALTER TABLE words FORCE');
-  assert.deepEqual(await checkMessages(db, 'words'), ['OK']);
-  await db.query("INSERT INTO words (id, ja) VALUES (4, 'ばし'), (5, 'ハシ'), (6, 'ab')");
-  assert.equal(await valuesOf(db, lookups), '1,3');
-  assert.equal(await valuesOf(db, 'SELECT zh FROM words WHERE id < 4 ORDER BY zh'), '安,鑫,赵');
+test('a writer of a suspended key waits for a transaction that has written an equal value', async (t) => {
+  const db = await openFixture(t, 'twins');
+  await using other = await db.session();
+  await db.query('BEGIN');
+  await db.query("INSERT INTO codes VALUES ('new\u00a0', 20)");
+  const waiting = assert.rejects(other.query("INSERT INTO twins.codes VALUES ('new', 21)"), { errno: 1062 });
+  await eventually(async () =>
+    assert.equal(await valuesOf(db, 'SELECT COUNT(*) FROM performance_schema.data_lock_waits'), '1'),
+  );
+  await db.query('COMMIT');
+  await waiting;
+  assert.equal(await valuesOf(db, "SELECT n FROM codes WHERE name = 'new'"), '20');
 });
 
-test('indexes on JSON_VALUE of 0.18.0 give case-sensitive results, and accept other cases once rebuilt', async (t) => {
+test('indexes on JSON_VALUE of 0.18.0 become case-sensitive', async (t) => {
   const db = await openFixture(t, 'places');
   const find = (code: string): Promise<string> =>
     valuesOf(db, `SELECT id FROM links WHERE JSON_VALUE(doc, '$.code' RETURNING CHAR(9)) = '${code}'`);
   const insert = `INSERT INTO links (id, doc) VALUES (3, '{"code": "ab3"}')`;
-  await db.query('ALTER TABLE links ADD note INT, ALGORITHM = INSTANT');
-  assert.deepEqual([await find('aB3'), await find('ab3')], ['1', '']);
-  assert.equal(await valuesOf(db, "SELECT id FROM links WHERE code = 'ab3'"), '1');
-  await assert.rejects(db.query(insert), { errno: 1062 });
-  assert.match(String(await checkMessages(db, 'links')), /^Index 'k' .* FORCE\.,OK$/);
-  await db.query('ALTER TABLE links FORCE');
   await db.query(insert);
   assert.deepEqual([await find('aB3'), await find('ab3')], ['1', '3']);
   assert.deepEqual(await checkMessages(db, 'links'), ['OK']);

@@ -46,7 +46,7 @@ const PARTIAL_AGGREGATES: ReadonlySet<string> = new Set([
 
 export function isPushable(expression: Expression): boolean {
   // A store knows a collation only by its id, which stands for the ordering used by stored columns.
-  if (expression.type.collation.stored !== undefined) return false;
+  if (expression.type.collation.root !== undefined) return false;
   // To a store, a vector is a binary string, which has another order.
   if (expression.type.vector !== undefined) return false;
   switch (expression.kind) {

@@ -502,9 +502,9 @@ function weightsOf(text: string, collation: Collation, length: number): string {
   const spaces = padSpace ? Math.max(0, length - codePointLength(trimmed)) : 0;
   if (!name.endsWith('_bin') || name.includes('_0900_') || isBinary) {
     const [space, whole] = [collation.sortKey('a'), collation.sortKey(' a')];
-    // The legacy key keeps the weights of trailing characters such as a no-break space.
+    // The untrimmed key keeps the weights of trailing characters such as a no-break space.
     return (
-      (collation.legacySortKey ?? collation.sortKey)(trimmed) +
+      (collation.untrimmedSortKey ?? collation.sortKey)(trimmed) +
       whole.slice(0, whole.length - space.length).repeat(spaces)
     );
   }

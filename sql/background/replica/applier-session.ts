@@ -6,6 +6,7 @@
 import { type Key, type KeyRange, type KvPair, prefixRange } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import type { Transaction } from '../../../tikv-lite/index.ts';
+import { SourceDuplicateError } from '../../execution/dml/replay-plan.ts';
 import { decodeRecord } from '../../metadata/json-records.ts';
 import { firstPage } from '../../metadata/range-scans.ts';
 import { putBinlogMetadata } from '../../schema/catalog/binlog-records.ts';
@@ -21,6 +22,7 @@ import type { BatchedTransaction } from '../../statement/binlog-metadata.ts';
 import { REPLAY_SETTINGS } from '../../statement/compatibility.ts';
 import type { ReplayedRows } from '../../statement/event-decoder.ts';
 import type { AppliedPosition, ReplicaProgress } from '../../statement/replica-progress.ts';
+import type { StreamDecoder } from '../../statement/source-stream.ts';
 
 /** Overrides the global defaults that could refuse or change what the source has committed. */
 const SESSION_SETTINGS_SQL = `SET transaction_isolation = 'READ-COMMITTED', transaction_read_only = 0, autocommit = 1,
@@ -45,6 +47,7 @@ export interface ApplierSessionOptions {
    * them all. It also ignores replica_exec_mode.
    */
   readonly isRestore: boolean;
+  readonly input: { readonly decoder: Pick<StreamDecoder, 'server'> };
 }
 
 export class ApplierSession {
@@ -52,17 +55,19 @@ export class ApplierSession {
   readonly session: Session;
   readonly #channel: string;
   readonly #isRestore: boolean;
+  readonly #decoder: Pick<StreamDecoder, 'server'>;
   /** The event that is being applied, for error messages. */
   event: ReplayedRows | undefined;
   /** The session has applied rows with replica_exec_mode = IDEMPOTENT, which passes over missing and duplicate rows. */
   hasIgnoredConflicts = false;
   #storedXaEventCount = 0;
 
-  private constructor(client: ClientSession, { channel, isRestore }: ApplierSessionOptions) {
+  private constructor(client: ClientSession, { channel, isRestore, input }: ApplierSessionOptions) {
     this.client = client;
     this.session = client.session;
     this.#channel = channel;
     this.#isRestore = isRestore;
+    this.#decoder = input.decoder;
   }
 
   /** `invoker` is the account that CURRENT_USER stands for. The session has all privileges in any case. */
@@ -94,15 +99,35 @@ export class ApplierSession {
     this.hasIgnoredConflicts ||= isIdempotent;
     state.startDiagnostics();
     statements.begin();
-    await statements.applyRowEvents(events, {
-      ignoresForeignKeys: this.#isRestore,
-      isIdempotent,
-      onEvent: (index, transaction) => {
-        this.event = events[index];
-        onEvent?.(index, transaction);
-      },
-    });
+    try {
+      await statements.applyRowEvents(events, {
+        ignoresForeignKeys: this.#isRestore,
+        isIdempotent,
+        isFromShoal: this.#decoder.server.product === 'shoal',
+        onEvent: (index, transaction) => {
+          this.event = events[index];
+          onEvent?.(index, transaction);
+        },
+      });
+    } catch (error) {
+      if (!(error instanceof SourceDuplicateError)) throw error;
+      await this.#suspendKey(error);
+      return this.replay(events, onEvent);
+    }
     this.event = undefined;
+  }
+
+  /**
+   * The table is copied for this, so the transaction must end. If it has earlier changes, a restore commits them, and a
+   * channel gets a deadlock, after which it reads the transaction again.
+   */
+  async #suspendKey({ tableId, indexId }: SourceDuplicateError): Promise<void> {
+    const { transaction, planner } = this.session;
+    const { isDirty } = transaction;
+    await (isDirty && this.#isRestore ? transaction.commit() : transaction.rollback());
+    await planner.catalog.outdated.migrations?.migrate(tableId, indexId);
+    if (isDirty && !this.#isRestore) throw sqlErrors.lockDeadlock();
+    await this.begin();
   }
 
   /** Commits the changes of the `logged` source transactions with the new position. Throws 1317 if it is fenced. */

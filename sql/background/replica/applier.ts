@@ -7,6 +7,7 @@
 import { defined } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import { quoteIdentifier, unquoteName } from '../../../parser/index.ts';
+import { duplicateKeyIn } from '../../execution/ddl/suspended-keys.ts';
 import { engineOf } from '../../execution/ddl/table-options.ts';
 import { readProgress } from '../../schema/catalog/replica-progress.ts';
 import { resultOf } from '../../session/dispatch/internal-session.ts';
@@ -14,7 +15,7 @@ import { MAX_BATCH_BYTES, MAX_BATCH_TRANSACTIONS } from '../../session/replicati
 import type { ServerContext } from '../../session/state/server-context.ts';
 import type { BatchedTransaction } from '../../statement/binlog-metadata.ts';
 import type { ReplayedRows } from '../../statement/event-decoder.ts';
-import type { ReplicaProgress } from '../../statement/replica-progress.ts';
+import type { ReplicaProgress, ReplicatedStep } from '../../statement/replica-progress.ts';
 import type {
   SourceChunk,
   SourceStatement,
@@ -310,9 +311,8 @@ export class Applier {
         isRestore,
         mayBeMysqlCopy: source.mayBeMysqlCopy,
         isFromShoal: source.server.product === 'shoal',
-        writesLegacyKeys: source.server.writesLegacyKeys,
       };
-      await statement.run(step, whole && gtidText(transaction));
+      await withDuplicatesOfSource(step, (attempt) => statement.run(attempt, whole && gtidText(transaction)));
       const stored = await readProgress(server.storage.snapshot(await server.storage.currentTs()), channel);
       if (stored !== undefined && stored.version !== version) {
         // The own epoch is kept, so that the next commit fails if the channel was stopped meanwhile.
@@ -330,6 +330,21 @@ interface ApplyState {
   /** The number of DDL statements seen so far. */
   statements: number;
   hasSavepoint: boolean;
+}
+
+/** An earlier release may have added a unique key over strings that are now equal. That key is suspended here. */
+async function withDuplicatesOfSource(
+  step: ReplicatedStep,
+  run: (step: ReplicatedStep) => Promise<void>,
+): Promise<void> {
+  try {
+    await run(step);
+  } catch (error) {
+    const { isFromShoal, duplicateKeys = [] } = step;
+    const key = duplicateKeyIn(error);
+    if (isFromShoal !== true || key === undefined || duplicateKeys.includes(key)) throw error;
+    await withDuplicatesOfSource({ ...step, duplicateKeys: [...duplicateKeys, key] }, run);
+  }
 }
 
 function isBatchable(chunk: SourceChunk): chunk is WholeTransactionChunk {

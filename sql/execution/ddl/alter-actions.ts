@@ -30,7 +30,7 @@ import {
 } from './column-definition.ts';
 import { checkNoDependents, columnNamesIn, namesInExpressions } from './column-dependents.ts';
 import { ConstraintNames, sortedByName } from './constraint-names.ts';
-import { charsetCollation, collationOf, columnCollation } from './ddl-context.ts';
+import { charsetCollation, collationOf } from './ddl-context.ts';
 import { DeclaredKeys } from './declared-keys.ts';
 import { buildForeignKey } from './foreign-key.ts';
 import { refreshHiddenColumnType } from './functional-index.ts';
@@ -257,11 +257,10 @@ function convertCharset(draft: TableDraft, action: ActionOf<'convert-charset'>):
     if (type.class !== 'string' && type.class !== 'enum' && type.class !== 'set') return column;
     if (type.class === 'string' && collation.charset === 'binary') return binaryColumnOf(column, collation);
     const charset = findCharset(collation.charset) ?? type.charset;
-    const own = columnCollation(draft.context, collation);
     const isWider = charset.maxBytes > type.charset.maxBytes;
-    const roomy = isWider ? NEXT_LARGER_TEXT_TYPE[type.name]?.(own) : undefined;
+    const roomy = isWider ? NEXT_LARGER_TEXT_TYPE[type.name]?.(collation) : undefined;
     const size = roomy === undefined ? {} : { name: roomy.name, length: roomy.length };
-    return { ...column, type: { ...type, ...size, collation: own, charset } };
+    return { ...column, type: { ...type, ...size, collation, charset } };
   });
 }
 
@@ -307,7 +306,7 @@ function dropConstraints(draft: TableDraft, action: ddl.AlterTableAction): void 
       else dropIndex(draft, action.name.name);
       return;
     case 'drop-primary-key':
-      dropIndex(draft, 'PRIMARY');
+      dropIndex(draft, draft.indexes.find(({ info }) => info.suspended === 'primary')?.info.name ?? 'PRIMARY');
       return;
     case 'drop-foreign-key':
       if (action.ifExists && !draft.foreignKeys.some(isNamed(action.name.name))) recordSkippedAction(draft, action);

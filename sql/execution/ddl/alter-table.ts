@@ -11,7 +11,6 @@ import {
   hasLeftovers,
   type IndexInfo,
   implicitDefault,
-  lacksSpatialEntries,
   sqlErrors,
   type TableInfo,
   timestampToUtc,
@@ -25,6 +24,7 @@ import { rethrowMappingJobLost } from '../../schema/catalog/job-recorder.ts';
 import { tableBeforeJob } from '../../schema/catalog/job-rollback.ts';
 import { rejectMergeTable } from '../../schema/catalog/merged-tables.ts';
 import { isSameTable } from '../../schema/catalog/meta-json.ts';
+import { mayHaveHeldDuplicates } from '../../schema/catalog/old-table-formats.ts';
 import { beginTableCopy, claimTableCopies } from '../../schema/catalog/unfinished-changes.ts';
 import { implicitPrimaryKey } from '../../schema/table/promoted-key.ts';
 import type { WrittenTable } from '../../schema/table/row-changer.ts';
@@ -57,8 +57,8 @@ import {
   type TableChange,
 } from './ddl-context.ts';
 import { checkCopiedRows, checkExistingRows } from './existing-rows.ts';
-import { warnOfDuplicateIndexes, withSpatialEntries, withUniqueCheckOrder } from './index-definition.ts';
-import { inKeyFormatOfJob, withAlteredKeys, withFunctionRevision } from './key-formats.ts';
+import { withFunctionRevision } from './function-revision.ts';
+import { warnOfDuplicateIndexes, withUniqueCheckOrder } from './index-definition.ts';
 import { prepareOnlineChange } from './online-change.ts';
 import { carryOverIdCounters, shadowTable } from './online-copy.ts';
 import { addedIndexes, dropIndexes, MIN_ROWS_FOR_ONLINE_DDL, mayDropOnline, requireUnchanged } from './online-index.ts';
@@ -74,6 +74,7 @@ import { clusteredOrder, type OrderColumn, requestedOrder, sortedKeys } from './
 import { hasFewerRowsThan } from './scan-rows.ts';
 import { withAlteredSharding } from './sharding.ts';
 import { needsTableCopy } from './stored-form.ts';
+import { withKeysSuspended, withRepairs } from './suspended-keys.ts';
 import {
   checkAutoIncrement,
   checkColumnExpressions,
@@ -87,13 +88,14 @@ import { validateDefinition } from './table-validation.ts';
 import { checkExpiryPrivilege, withAlteredTtl } from './ttl-options.ts';
 import { checkVectorIndexes } from './vector-index.ts';
 
-export async function alterTable(given: DdlContext, node: ddl.AlterTable): Promise<number> {
-  const place = qualify(given, node.table);
+export async function alterTable(context: DdlContext, node: ddl.AlterTable): Promise<number> {
+  const place = qualify(context, node.table);
   const { database, name } = place;
-  checkNotReadOnly(given.catalog.snapshot(), given, database);
-  const current = currentTable(given, database, name);
-  const resumed = adoptResumedJob(given, current, node);
-  const context = inKeyFormatOfJob(given, resumed);
+  checkNotReadOnly(context.catalog.snapshot(), context, database);
+  const current = currentTable(context, database, name);
+  // The caller has waited for the migration, so another outdated table has taken the name since.
+  if (current.oldFormat !== undefined) throw sqlErrors.tableDefChanged();
+  const resumed = adoptResumedJob(context, current, node);
   const { withoutWriters = (change) => change() } = context;
   const { unfinished } = context.catalog;
   // An unfinished index without a job is left over from a crash if the table can be locked.
@@ -109,12 +111,10 @@ export async function alterTable(given: DdlContext, node: ddl.AlterTable): Promi
     await changePartitions(context, { database, table: before }, node);
     return 0;
   }
-  // The gateway that began a copy may have written no spatial entries. Its new indexes are then backfilled later.
-  const hasSpatialEntries = context.hasSpatialEntries === true && resumed?.work?.kind !== 'copy';
   // The applier has given a replicated statement its source's meaning, and the source has accepted it.
   const isReplicated = context.statement.replicatedStep !== undefined;
   const actions = isReplicated ? node.actions : actionsAfterGeneratedKey(node, before);
-  const draft = new TableDraft({ ...context, hasSpatialEntries }, database, before);
+  const draft = new TableDraft(context, database, before);
   await runDdlSteps(context, applyActions(draft, actions));
   const expiring = withAlteredTtl(context, before, draft.finish(), node.actions);
   if (resumed === undefined) checkExpiryPrivilege(context, { database, before, after: expiring });
@@ -132,9 +132,9 @@ export async function alterTable(given: DdlContext, node: ddl.AlterTable): Promi
     await checkGeneratedFromZeroDates(context, proposed);
   }
   const replicable = validateForMysqlReplicas(context, database, drafted, before);
-  const checked = withFunctionRevision(context, withAlteredKeys(context, before, replicable, node.actions), before);
-  const enablesKeys = node.actions.length === 1 && node.actions[0]?.kind === 'enable-keys';
-  const after = enablesKeys && hasSpatialEntries ? withSpatialEntries(checked) : checked;
+  const { duplicateKeys = [] } = resumed?.replicated ?? context.statement.replicatedStep ?? {};
+  const keyed = withKeysSuspended(withRepairs(replicable, node.actions), duplicateKeys, mayHaveHeldDuplicates);
+  const after = withFunctionRevision(context, keyed, before);
   const rename = node.actions.findLast((action) => action.kind === 'rename-table');
   const named = rename && qualify(context, rename.to);
   const target = named?.name === name && named.database === database ? undefined : named;
@@ -227,8 +227,6 @@ function adoptResumedJob(
   if (found === undefined || job === undefined || found.query !== job.query) throw new TableIsChanging(id);
   // The other table may have changed since its rows were copied, so the job is left to be rolled back.
   if (actions.some(({ kind }) => kind === 'exchange-partition')) throw sqlErrors.cancelledDdlJob();
-  // Versions before 0.19.0 gave JSON_VALUE another collation, so the index entries that they have written would not fit.
-  if (found.work?.keyFormat === undefined && /\bjson_value\b/i.test(found.query)) throw sqlErrors.cancelledDdlJob();
   catalog.resumed.delete(id);
   job.adoptOrphanedJob(found);
   return found;
@@ -354,9 +352,8 @@ async function addIndexes(context: DdlContext, change: TableChange, added: reado
     requireUnchanged(schema, before);
     replaceTable(context, schema, { database, before, after: writeOnly });
   });
-  const stored = added.filter((index) => !lacksSpatialEntries(index));
   try {
-    await backfillIndexes(context, writeOnly, stored);
+    await backfillIndexes(context, writeOnly, added);
     context.job?.setProgress({ state: 'synced', schemaState: 'public' });
     await changeSchema(context, (schema) => replaceTable(context, schema, { database, before: writeOnly, after }));
   } catch (error) {

@@ -71,7 +71,7 @@ export async function backfillInOneTransaction(
 ): Promise<void> {
   const write = indexEntryWriter(
     table,
-    indexes.filter((index) => hasEntryPerRow(index) || index.hasWords === true),
+    indexes.filter((index) => hasEntryPerRow(index) || index.kind === 'fulltext'),
     evaluation,
   );
   for await (const page of pagesOf(scanRecords(transaction, table, {}), BATCH_ROWS)) await write(transaction, page);
@@ -213,7 +213,7 @@ function indexEntryWriter(table: TableInfo, indexes: readonly IndexInfo[], evalu
   const { codec } = writer;
   const decoder = codec.rowDecoder();
   const added = indexes.filter(({ kind }) => kind !== 'fulltext').map((index) => codec.indexCodec(index));
-  const texts = indexes.filter(({ hasWords }) => hasWords === true);
+  const texts = indexes.filter(({ kind }) => kind === 'fulltext');
   return async (transaction, records) => {
     for (const { key, value } of records) {
       const handle = codec.handleOf(key);

@@ -25,13 +25,7 @@ import { columnType, isStoredAsBytes } from '../../planning/binder/column-type.t
 import { expressionText } from '../../planning/binder/expression-text.ts';
 import { bindRowExpression } from '../../planning/binder/table-expression.ts';
 import { isLegacyVectorType } from './compatibility/logged-vectors.ts';
-import {
-  charsetCollation,
-  columnCollation,
-  type DdlContext,
-  evaluateConstant,
-  reportAsWarning,
-} from './ddl-context.ts';
+import { charsetCollation, type DdlContext, evaluateConstant, reportAsWarning } from './ddl-context.ts';
 import type { ForeignKeyRequest } from './foreign-key.ts';
 
 export interface BuiltColumn {
@@ -78,8 +72,7 @@ export function buildColumn(
   const declared: ast.DataType = isLegacyVectorType(context, definition.type)
     ? { ...definition.type, name: 'longblob' }
     : definition.type;
-  const named = columnType(name, withCollation(context, declared), { collation }, tolerate);
-  const given = { ...named, collation: columnCollation(context, named.collation) };
+  const given = columnType(name, withCollation(context, declared), { collation }, tolerate);
   const plain = withNullability(definition, given, primaryKey !== undefined || autoIncrement);
   const type = withDeclaredFormat(definition, withSrid(definition, plain));
   if (autoIncrement && type.class !== 'int' && type.class !== 'real') throw sqlErrors.wrongFieldSpec(name);

@@ -8,8 +8,6 @@ import {
   defaultCollation,
   type Expression,
   findCollation,
-  hasEastAsianTailoring,
-  legacyCollationVariant,
   type SqlError,
   sqlErrors,
   type TableInfo,
@@ -35,14 +33,8 @@ export interface DdlContext {
   readonly source: Uint8Array;
   /** The features that every member of the cluster supports. `executeDdl` reads them once for the whole statement. */
   readonly features: ActiveFeatures;
-  /** New indexes get string keys of format 1. */
-  readonly writesLegacyKeys?: boolean;
-  /** New Japanese and Chinese columns get the sort order of versions before 0.19.0. */
-  readonly hasLegacyOrders?: boolean;
   /** Whether a new FULLTEXT index has entries for stopwords. */
   readonly indexesStopwords?: boolean;
-  /** Whether a new SPATIAL index has entries. */
-  readonly hasSpatialEntries?: boolean;
   /** A replicated ALTER TABLE copies the rows as its source did (`compatibility/mysql-copies.ts`). */
   readonly copiesAsMysql?: boolean;
   /** Records the statement's DDL job. Absent for temporary tables. */
@@ -57,11 +49,6 @@ export interface DdlContext {
   readonly withoutWriters?: (<T>(change: () => Promise<T>) => Promise<T>) | undefined;
   /** See `HeldDdlLocks`. Absent if the statement takes no locks. */
   readonly requireLocked?: ((snapshot: SchemaEdit['snapshot']) => void) | undefined;
-}
-
-/** Returns the variant of a collation that a new column uses. */
-export function columnCollation({ hasLegacyOrders }: DdlContext, collation: Collation): Collation {
-  return hasLegacyOrders === true && hasEastAsianTailoring(collation) ? legacyCollationVariant(collation) : collation;
 }
 
 /** Returns the default collation of a database or a table. */

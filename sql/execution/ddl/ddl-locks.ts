@@ -4,13 +4,12 @@ import { sqlErrors, type TableInfo } from '../../../engine/index.ts';
 import { type AlterDatabase, type AlterTableAction, flashbackTarget, type TableName } from '../../../parser/index.ts';
 import type { QueueWait } from '../../coordination/locks/lock-queue.ts';
 import type { TableWait } from '../../coordination/locks/metadata-locks.ts';
-import type { LockWaitOptions } from '../../coordination/locks/server-locks.ts';
 import { type Catalog, NO_JOB, TableIsChanging } from '../../schema/catalog/catalog.ts';
 import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
 import type { StatementContext } from '../../statement/statement-context.ts';
 import type { SchemaChange } from '../../statement/traits.ts';
 import { tableLockUses } from '../../statement/usage.ts';
-import { lockTimeoutMs } from '../executor/table-guard.ts';
+import { lockWaitOf } from '../executor/table-guard.ts';
 import { triggerTable } from './program-statements.ts';
 
 function tableNamesToLock(statement: SchemaChange): readonly TableName[] {
@@ -107,7 +106,7 @@ export async function withDdlLocks<T>(
   context: StatementContext,
   change: (held: HeldDdlLocks) => Promise<T>,
 ): Promise<T> {
-  const wait = serverLockWaitOf(context);
+  const wait = lockWaitOf(context);
   const deadlineMs = catalog.clock.monotonicMs() + wait.timeoutMs;
   return catalog.locks.serverLocks.runDdl(wait, () => {
     const write = tableIds(statement, catalog.snapshot(), context);
@@ -131,20 +130,19 @@ export async function withDdlLocks<T>(
   });
 }
 
-function onlyRenames(statement: SchemaChange): boolean {
-  return statement.kind === 'alter-table' && statement.actions.every(({ kind }) => kind === 'rename-table');
+/** Call it before `withDdlLocks`. Statements that only drop, empty or rename a table need not wait for its migration. */
+export function untilAlteredTablesMigrated(
+  statement: SchemaChange,
+  catalog: Catalog,
+  context: StatementContext,
+): Promise<void> | undefined {
+  const { kind } = statement;
+  if (kind !== 'alter-table' && kind !== 'create-index' && kind !== 'drop-index') return undefined;
+  return catalog.outdated.untilMigrated(tableIds(statement, catalog.snapshot(), context), lockWaitOf(context));
 }
 
-/** Returns how the statement waits for the global read lock and the backup lock. */
-export function serverLockWaitOf(context: StatementContext): LockWaitOptions {
-  return {
-    timeoutMs: lockTimeoutMs(context),
-    checkInterrupted: () => context.evaluation.checkInterrupted(),
-    waitsFor: (stage) => {
-      context.stage = stage;
-    },
-    own: context.ownLocks?.backupName,
-  };
+function onlyRenames(statement: SchemaChange): boolean {
+  return statement.kind === 'alter-table' && statement.actions.every(({ kind }) => kind === 'rename-table');
 }
 
 interface DdlLockOptions {

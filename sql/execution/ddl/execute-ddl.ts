@@ -45,10 +45,7 @@ export async function executeDdl(
 ): Promise<StatementOutcome> {
   const supported = {
     features: await context.catalog.features.read(),
-    // A table must be able to hold all rows that its source has accepted.
-    writesLegacyKeys: context.statement.replicatedStep?.writesLegacyKeys === true,
     indexesStopwords: context.statement.variable('innodb_ft_enable_stopword').value === 0,
-    hasSpatialEntries: true,
   };
   const before = targetTableOf(statement, context, 'before');
   const affectedRows = await run(statement, await withPolicies({ ...context, ...supported }), copier);

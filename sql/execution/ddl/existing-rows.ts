@@ -12,11 +12,9 @@ import {
   type TableInfo,
 } from '../../../engine/index.ts';
 import type { Reader } from '../../../tikv-lite/index.ts';
-import { firstPage } from '../../metadata/range-scans.ts';
 import { rowBinder } from '../../planning/binder/table-expression.ts';
 import { findNamed } from '../../schema/find-named.ts';
 import { describeForeignKey, namedOffsets } from '../../schema/table/foreign-keys.ts';
-import { LegacyIndex } from '../../schema/table/legacy-index.ts';
 import { tableCodec } from '../../schema/table/table-codec.ts';
 import { tableRules } from '../../schema/table/table-rules.ts';
 import { isEmptyRange } from '../../schema/table/table-scan.ts';
@@ -89,18 +87,13 @@ function foreignKeyValidator(context: DdlContext, change: TableChange, key: Fore
   const parent = isSelf ? table : context.catalog.snapshot().table(key.referencedDatabase, key.referencedTable);
   const own = namedOffsets(table, key.columns);
   const index = parent && findIndex(parent, namedOffsets(parent, key.referencedColumns));
-  const legacy = parent && index?.hasLegacyKeys && new LegacyIndex(parent, index, own.length);
   const known = new LruCache<Key, true>(MAX_CACHED_PARENT_KEYS);
   return async (row, reader) => {
     const wanted = own.map((offset) => row[offset] ?? null);
     if (wanted.includes(null)) return;
     const range = parent && index && parentKeyRange(context, parent, index, wanted);
     if (range !== undefined && known.entries.has(range.start)) return;
-    const isMissing = async ({ start, end }: KeyRange): Promise<boolean> =>
-      legacy === undefined
-        ? isEmptyRange(reader, { start, end })
-        : (await firstPage(legacy.scanEqual(reader, start), 1)).length === 0;
-    if (range === undefined || (await isMissing(range))) {
+    if (range === undefined || (await isEmptyRange(reader, range))) {
       throw sqlErrors.noReferencedRow2(describeForeignKey(database, table, key));
     }
     known.set(range.start, true);

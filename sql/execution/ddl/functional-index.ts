@@ -14,7 +14,7 @@ import { expressionText } from '../../planning/binder/expression-text.ts';
 import { bindRowExpression } from '../../planning/binder/table-expression.ts';
 import { findNamed } from '../../schema/find-named.ts';
 import { columnNamesIn } from './column-dependents.ts';
-import { columnCollation, type DdlContext } from './ddl-context.ts';
+import type { DdlContext } from './ddl-context.ts';
 import { checkExpression } from './expression-rules.ts';
 
 /** The default name of an index whose first part is an expression. */
@@ -84,21 +84,19 @@ export function unusedName(name: string, taken: readonly { readonly name: string
 
 /**
  * Recomputes the hidden column's type after the columns `before` have changed. Returns the same object if it is
- * unchanged. A collation that an earlier version derived differently stays, unless `before` is omitted.
+ * unchanged. A collation that an earlier version derived differently stays.
  */
 export function refreshHiddenColumnType(
   context: DdlContext,
   column: ColumnInfo,
   columns: readonly ColumnInfo[],
-  before?: readonly ColumnInfo[],
+  before: readonly ColumnInfo[],
 ): ColumnInfo {
   const named = columns.filter((other) => other.isIndexExpression !== true);
   const type = expressionType(context, parseExpression(column.generated?.text ?? ''), named);
-  const keepsCollation =
-    before !== undefined &&
-    [...columnNamesIn(column.generated?.text ?? '')].every(
-      (name) => findNamed(before, name)?.type.collation === findNamed(named, name)?.type.collation,
-    );
+  const keepsCollation = [...columnNamesIn(column.generated?.text ?? '')].every(
+    (name) => findNamed(before, name)?.type.collation === findNamed(named, name)?.type.collation,
+  );
   if (column.elementType !== undefined) return column;
   const { name, length, scale, unsigned, collation } = column.type;
   const isSame =
@@ -124,5 +122,5 @@ function expressionType(context: DdlContext, expression: Expression, columns: re
     const isLong = type.name.endsWith('text') || type.name.endsWith('blob');
     if (isLong || type.length > MAX_VARCHAR_RESULT_LENGTH) throw sqlErrors.functionalIndexOnLob();
   }
-  return { ...type, collation: columnCollation(context, type.collation), nullable: true };
+  return { ...type, nullable: true };
 }

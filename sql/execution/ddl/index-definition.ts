@@ -6,8 +6,6 @@ import {
   findCharset,
   type IndexColumn,
   type IndexInfo,
-  lacksSpatialEntries,
-  SPATIAL_INDEX_FORMAT,
   type SqlError,
   sqlErrors,
   type TableInfo,
@@ -42,7 +40,7 @@ export function buildIndex(
   const { columns } = table;
   if (isVectorRequest(request))
     return buildVectorIndex(context, request, columns, { id, name: indexName(request, existing) });
-  const { indexesStopwords = false, hasSpatialEntries = false } = context;
+  const { indexesStopwords = false } = context;
   const maxParts = request.type === 'spatial' ? 1 : MAX_KEY_PARTS;
   if (request.parts.length > maxParts) throw sqlErrors.tooManyKeyParts(maxParts);
   const isText = request.type === 'fulltext' || request.type === 'spatial';
@@ -88,22 +86,9 @@ export function buildIndex(
     ...(request.options?.global === true && request.options.clustered !== true ? { global: true } : {}),
     ...(request.implied === true ? { implied: true } : {}),
     ...(request.options?.using === 'btree' ? { namesBtree: true } : {}),
-    ...(request.type === 'fulltext' ? { hasWords: true } : {}),
     ...(request.type === 'fulltext' && indexesStopwords ? { hasStopwords: true } : {}),
-    ...(request.type === 'spatial' && hasSpatialEntries ? { spatialFormat: SPATIAL_INDEX_FORMAT } : {}),
     ...(fulltextParserOf(request) === undefined ? {} : { parser: fulltextParserOf(request) }),
   };
-}
-
-/** Replaces each SPATIAL index that has no entries with a new one of the same definition, which will be backfilled. */
-export function withSpatialEntries(table: TableInfo): TableInfo {
-  let { nextIndexId } = table;
-  const indexes = table.indexes.map((index) =>
-    lacksSpatialEntries(index)
-      ? { ...index, id: nextIndexId++ as IndexId, spatialFormat: SPATIAL_INDEX_FORMAT }
-      : index,
-  );
-  return { ...table, indexes, nextIndexId };
 }
 
 /** Returns the full-text parser. Throws 1128 if it is unknown. */

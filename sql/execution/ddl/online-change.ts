@@ -3,7 +3,6 @@
  * place and copying the table.
  */
 
-import { lacksSpatialEntries } from '../../../engine/index.ts';
 import type { JobWork } from '../../schema/catalog/ddl-job.ts';
 import { checksForeignKeys } from '../../schema/table/write-session.ts';
 import { AutoIncrementAssigner } from './auto-increment.ts';
@@ -42,8 +41,8 @@ function onlineChangeKind(context: DdlContext, { before, after }: TableChange): 
   const isReferring = newForeignKeys(after, before).length > 0;
   if (isReferring ? changesKeysOnly(before, after) : changesIndexesOnly(before, after)) {
     // Other gateways keep reading a dropped index until they load the new schema, so it cannot be dropped in the same
-    // step. An index without entries is never read.
-    const dropsIndexes = !addedIndexes(after, before).every(lacksSpatialEntries);
+    // step.
+    const dropsIndexes = addedIndexes(after, before).length > 0;
     if (context.catalog.isShared && dropsIndexes) return isReferring && addsIndexes ? 'copy' : undefined;
     return addsIndexes || (isReferring && checksForeignKeys(context.statement)) ? 'index' : undefined;
   }

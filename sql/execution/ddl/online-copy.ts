@@ -21,6 +21,8 @@ const MAX_CATCH_UP_ROUNDS = 50;
 /** Describes a copy of a whole table, or of some of its partitions. */
 export interface CopyPlan extends CopiedRows {
   readonly before: TableInfo;
+  /** See `JobWork.draft`. */
+  readonly draft?: string;
   /** Replaces the current definition with `after`, and updates the objects that depend on it. */
   replace(schema: SchemaEdit, current: TableInfo, after: TableInfo): ValueOrPromise<void>;
   /**
@@ -52,7 +54,7 @@ export function shadowTable(before: TableInfo, draft: TableInfo, nextId: () => n
 }
 
 /** Allocates the key ranges for a new copy. */
-function allocateCopyRanges(context: DdlContext, { before, shadow }: CopyPlan): Promise<JobWork> {
+function allocateCopyRanges(context: DdlContext, { before, draft, shadow }: CopyPlan): Promise<JobWork> {
   return context.catalog.changeSchema((schema) => {
     const ids: TableId[] = [];
     const after = shadow(() => {
@@ -64,7 +66,8 @@ function allocateCopyRanges(context: DdlContext, { before, shadow }: CopyPlan): 
     const notesId = schema.reserveId() as TableId;
     const handlesId = preservesRowKeys(before, after) ? undefined : (schema.reserveId() as TableId);
     return {
-      ...newJobWork(context, 'copy', before),
+      ...newJobWork('copy', before),
+      draft,
       copyId,
       partitionIds,
       notesId,

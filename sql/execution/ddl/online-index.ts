@@ -6,7 +6,6 @@ import {
   hasEntryPerRow,
   type IndexInfo,
   isVectorIndex,
-  lacksSpatialEntries,
   type SchemaState,
   type TableInfo,
 } from '../../../engine/index.ts';
@@ -27,7 +26,7 @@ export function changesIndexesOnly(before: TableInfo, after: TableInfo): boolean
   if (needsTableCopy(before, after)) return false;
   const [added, dropped] = [addedIndexes(before, after), addedIndexes(after, before)];
   const isPlain = (index: IndexInfo): boolean => !index.primary && hasEntryPerRow(index);
-  if (!added.every(isPlain) || !dropped.every((index) => isPlain(index) || lacksSpatialEntries(index))) return false;
+  if (!added.every(isPlain) || !dropped.every(isPlain)) return false;
   return added.length + dropped.length > 0;
 }
 
@@ -37,7 +36,7 @@ export function addedIndexes(before: TableInfo, after: TableInfo): readonly Inde
 }
 
 export function addIndexChange(context: DdlContext, { database, before, after }: TableChange): OnlineChange {
-  const work = context.job?.job?.work ?? newJobWork(context, 'index', before);
+  const work = context.job?.job?.work ?? newJobWork('index', before);
   const added = addedIndexes(before, after);
   const during = (state: SchemaState): TableInfo => ({
     ...before,

@@ -178,9 +178,8 @@ export class OnlineJob {
   }
 }
 
-export function newJobWork({ writesLegacyKeys }: DdlContext, kind: JobWork['kind'], before: TableInfo): JobWork {
-  const keyFormat = writesLegacyKeys === true ? undefined : STRING_KEY_FORMAT;
-  return { kind, before: JSON.parse(encodeTable(before).toString()) as unknown, keyFormat };
+export function newJobWork(kind: JobWork['kind'], before: TableInfo): JobWork {
+  return { kind, before: JSON.parse(encodeTable(before).toString()) as unknown, keyFormat: STRING_KEY_FORMAT };
 }
 
 /** Converts a failure to the form stored in the job record. */

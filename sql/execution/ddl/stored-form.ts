@@ -10,7 +10,7 @@ export function needsTableCopy(before: TableInfo, after: TableInfo): boolean {
   const newPrimary = after.indexes.find((index) => index.primary);
   if (oldPrimary !== newPrimary?.id || before.pkIsHandle !== after.pkIsHandle) return true;
   if (before.partitioning !== after.partitioning || mayMoveRows(before, after)) return true;
-  if (after.indexes.some((index) => changesKeyFormat(before, index))) return true;
+  if (after.indexes.some((index) => changesUniqueness(before, index))) return true;
   return after.columns.some((column) => {
     const old = before.columns.find((candidate) => candidate.id === column.id);
     if (old === undefined)
@@ -22,8 +22,9 @@ export function needsTableCopy(before: TableInfo, after: TableInfo): boolean {
   });
 }
 
-function changesKeyFormat(before: TableInfo, { id, hasLegacyKeys }: IndexInfo): boolean {
-  return before.indexes.some((old) => old.id === id && old.hasLegacyKeys !== hasLegacyKeys);
+/** An index keeps its id when its key is suspended or restored. */
+function changesUniqueness(before: TableInfo, { id, unique }: IndexInfo): boolean {
+  return before.indexes.some((old) => old.id === id && old.unique !== unique);
 }
 
 /** Returns whether the partition columns or their types change, which may move rows to other partitions. */
@@ -51,7 +52,7 @@ export function preservesRowKeys(before: TableInfo, after: TableInfo): boolean {
   if (before.pkIsHandle !== after.pkIsHandle || before.isCommonHandle !== after.isCommonHandle) return false;
   if (!before.pkIsHandle && !before.isCommonHandle) return true;
   const [oldKey, nextKey] = [before, after].map(({ indexes }) => indexes.find(({ primary }) => primary));
-  if (oldKey?.hasLegacyKeys !== nextKey?.hasLegacyKeys) return false;
+  if (oldKey?.isOutdated) return false;
   const [old, next] = [oldKey?.columns ?? [], nextKey?.columns ?? []];
   if (old.length !== next.length) return false;
   return old.every(({ columnOffset, prefixLength }, i) => {

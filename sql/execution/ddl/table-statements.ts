@@ -9,6 +9,7 @@ import { rejectArchiveTable } from '../../schema/catalog/archive-tables.ts';
 import { putBinlogMetadata } from '../../schema/catalog/binlog-records.ts';
 import type { SchemaEdit } from '../../schema/catalog/catalog.ts';
 import { rejectMergeTable } from '../../schema/catalog/merged-tables.ts';
+import { inCurrentFormat } from '../../schema/catalog/old-table-formats.ts';
 import { withNewPhysicalIds } from '../../schema/partition/new-ranges.ts';
 import { initializeRowCount } from '../../schema/table/table-scan.ts';
 import { checksForeignKeys } from '../../schema/table/write-session.ts';
@@ -32,8 +33,8 @@ import {
   throwOrAddNote,
   writableDatabase,
 } from './ddl-context.ts';
+import { withFunctionRevision } from './function-revision.ts';
 import { warnOfDuplicateIndexes, withoutCheckOrder } from './index-definition.ts';
-import { withFunctionRevision, withNewestKeys } from './key-formats.ts';
 import { withIndexScopes } from './partitions/index-scope.ts';
 import { buildPartitioning } from './partitions/partition-definition.ts';
 import { checkMayHavePartitions } from './partitions/partition-rules.ts';
@@ -94,7 +95,7 @@ function* newTable(
   const table = validateForMysqlReplicas(
     context,
     database,
-    checkReferences(context, schema, database, withFunctionRevision(context, withNewestKeys(context, built))),
+    checkReferences(context, schema, database, withFunctionRevision(context, built)),
   );
   if (isTemporaryTable(table) && table.indexes.some(({ kind }) => kind === 'fulltext'))
     throw sqlErrors.fulltextTempTable();
@@ -200,6 +201,7 @@ export async function createTableLike(context: DdlContext, node: ddl.CreateTable
       name,
       job: undefined,
       notesId: undefined,
+      hasLostPartitions: undefined,
       indexes: like.indexes
         .filter(({ state }) => state === 'public')
         .map(({ implied: _, ...index }) => withoutCheckOrder(index)),
@@ -211,7 +213,7 @@ export async function createTableLike(context: DdlContext, node: ddl.CreateTable
     validateDefinition(context, table, like);
     checkDanglingReferences(schema, database, table);
     logTableLike(context, table);
-    const empty = withFunctionRevision(context, withNewestKeys(context, withInheritedTtl(context, table)));
+    const empty = withFunctionRevision(context, inCurrentFormat(withInheritedTtl(context, table)));
     return putNewTable(context, schema, database, empty);
   });
 }

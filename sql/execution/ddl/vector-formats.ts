@@ -18,8 +18,8 @@ import type { Catalog } from '../../schema/catalog/catalog.ts';
 import { JobRecorder } from '../../schema/catalog/job-recorder.ts';
 import type { WrittenTable } from '../../schema/table/row-changer.ts';
 import type { StatementContext } from '../../statement/statement-context.ts';
+import { lockWaitOf } from '../executor/table-guard.ts';
 import { extensionStatements, vectorFormatAction, vectorFormatText } from './compatibility/logged-extensions.ts';
-import { serverLockWaitOf } from './ddl-locks.ts';
 import { ddlSessionSettings } from './statement-job.ts';
 
 export function hasUndecidedFormat({ table }: WrittenTable): boolean {
@@ -47,7 +47,7 @@ export async function writeAndStoreVectorFormats<T>(
       const store = (): Promise<void> =>
         isTemporaryTable(target.table)
           ? change()
-          : catalog.locks.serverLocks.withCommitLock(serverLockWaitOf(statement), change);
+          : catalog.locks.serverLocks.withCommitLock(lockWaitOf(statement), change);
       const choice = { database: target.database, table: target.table.name, column: name, vector, format, store };
       // During an online schema change nothing is stored, and the write itself gets the warning.
       if (target.table.job !== undefined || statement.transaction.deferVectorFormat?.(choice) !== true) await store();

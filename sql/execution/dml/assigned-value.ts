@@ -139,7 +139,7 @@ export function hasExpressionDefault(column: ColumnInfo): boolean {
 }
 
 function assignerCacheKey(type: FieldType, isHex: boolean): string {
-  return `${type.name}/${type.vector && (type.vector.format ?? 'vector')}/${type.unsigned}/${type.zerofill}/${type.length}/${type.scale}/${type.collation.name}/${type.collation.stored === undefined}/${isHex}`;
+  return `${type.name}/${type.vector && (type.vector.format ?? 'vector')}/${type.unsigned}/${type.zerofill}/${type.length}/${type.scale}/${type.collation.name}/${type.collation.root === undefined}/${isHex}`;
 }
 
 function compileValue(item: Expression): CompiledExpression['evaluateRow'] {

@@ -78,7 +78,7 @@ export function metadataLockedWrite(options: MetadataLockedWriteOptions): Execut
   const execute = (statement: StatementContext): ValueOrPromise<StatementOutcome> => {
     for (const { table } of targets) statement.rejectIfUsedByOuterStatement(table);
     return chain(statement.transaction.transactionForWriting(), (transaction) => {
-      const wait = lockTables(catalog.locks.metadataLocks, tables, transaction, statement);
+      const wait = lockTables(catalog, tables, transaction, statement);
       if (isPromise(wait)) return wait.then(() => execute(statement));
       const schema = newest();
       if (!snapshot.isValidFor(schema)) throw new SchemaChangedError();

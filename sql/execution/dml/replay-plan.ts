@@ -4,7 +4,7 @@
  * one statement. Generated values in an event are kept, and the others are computed in the event's time zone.
  */
 
-import type { ValueOrPromise } from '../../../base/index.ts';
+import type { IndexId, TableId, ValueOrPromise } from '../../../base/index.ts';
 import {
   type ColumnInfo,
   columnAssigner,
@@ -13,10 +13,13 @@ import {
   deriveEvaluation,
   type EvaluationContext,
   type ForeignKeyInfo,
+  type Handle,
+  type IndexInfo,
   Json,
   SqlError,
   type SqlMode,
   sqlErrors,
+  type TableInfo,
   type TimeZone,
   timestampFromUtc,
   yieldOrInterrupt,
@@ -25,6 +28,7 @@ import type { Transaction } from '../../../tikv-lite/index.ts';
 import { idAsBigInt } from '../../coordination/ids/id-series.ts';
 import { counterValueOfId, shardedRowId } from '../../coordination/ids/sharded-ids.ts';
 import type { Catalog } from '../../schema/catalog/catalog.ts';
+import { hadDifferentKeys } from '../../schema/catalog/old-table-formats.ts';
 import { namedOffsets } from '../../schema/table/foreign-keys.ts';
 import { mayLockAhead } from '../../schema/table/lock-ahead.ts';
 import { findRows, imageInTableOrder, type RowFinder, replicatedColumns } from '../../schema/table/replayed-rows.ts';
@@ -48,8 +52,22 @@ export interface ReplaySettings {
   readonly timeZoneOf: (name: string) => TimeZone;
   /** The events include all cascaded changes, so foreign keys are ignored whatever their flags say. */
   readonly ignoresForeignKeys?: boolean | undefined;
+  /** A duplicate that an earlier release did not take for one raises SourceDuplicateError instead of error 1062. */
+  readonly isFromShoal?: boolean | undefined;
   /** Called before each event is applied, and again if the statement is retried. */
   readonly onEvent?: ((index: number, transaction: Transaction) => void) | undefined;
+}
+
+export class SourceDuplicateError extends Error {
+  override readonly name = 'SourceDuplicateError';
+  readonly tableId: TableId;
+  readonly indexId: IndexId;
+
+  constructor(table: TableInfo, index: IndexInfo) {
+    super(`the source has accepted a duplicate in ${table.name}.${index.name}`);
+    this.tableId = table.id;
+    this.indexId = index.id;
+  }
 }
 
 type TargetedEvents = readonly (readonly [ReplayedRows, WrittenTable])[];
@@ -61,6 +79,7 @@ interface MappedRowImages extends BeforeAfterImages {
 
 /** The number of rows whose unique keys are locked in one batch. */
 const LOCK_BATCH_ROWS = 128;
+const DUPLICATE_ENTRY = sqlErrors.dupEntry('', '').errno;
 
 export class ReplayPlan {
   readonly #events: TargetedEvents;
@@ -224,7 +243,11 @@ class EventApplier {
     const isSupplied = (offset: number): boolean => after[offset] !== undefined || stored.includes(offset);
     computeAndCheckCopiedRow(this.#rowChanger.rules, values, isSupplied, session.evaluation, ++this.#appliedRowCount);
     const handle = await this.#rowChanger.handleAfterUpdate(session, row, values);
-    await this.#rowChanger.overwrite(session, row, { handle, values });
+    try {
+      await this.#rowChanger.overwrite(session, row, { handle, values });
+    } catch (error) {
+      throw await this.#explained(error, { handle, values }, row.handle);
+    }
     finder.changed(handle, values);
   }
 
@@ -242,12 +265,29 @@ class EventApplier {
       for (const row of made.slice(0, claimed)) await writer.put(session, row);
       for (const row of made.slice(claimed)) {
         if (this.#settings.isIdempotent) await this.#deleteConflicts(row);
-        const inserted = this.#rowChanger.insert(session, row);
-        if (inserted !== undefined) await inserted;
+        try {
+          const inserted = this.#rowChanger.insert(session, row);
+          if (inserted !== undefined) await inserted;
+        } catch (error) {
+          throw await this.#explained(error, row);
+        }
       }
       await yieldOrInterrupt(session.evaluation);
     }
     this.#session.countRows(this.#catalog.statistics, table, images.length);
+  }
+
+  /** Returns the error to throw after writing `row` has failed. `own` is its handle before an update. */
+  async #explained(error: unknown, row: StoredRow, own?: Handle): Promise<unknown> {
+    if (!(error instanceof SqlError) || error.errno !== DUPLICATE_ENTRY || !this.#settings.isFromShoal) return error;
+    const [session, { writer, table }] = [this.#session, this.#rowChanger];
+    for (const conflict of await writer.conflicts(session, writer.encode(session, row), { all: true, isKept: false })) {
+      const index = conflict.index ?? table.indexes.find(({ primary }) => primary);
+      const other = conflict.handle === own ? undefined : await writer.readConflict(session, conflict);
+      if (index && other && hadDifferentKeys(table, index, [row.values, other.values]))
+        return new SourceDuplicateError(table, index);
+    }
+    return error;
   }
 
   async #deleteConflicts(row: NewRow): Promise<void> {

@@ -148,7 +148,7 @@ class TableFlashback {
   /** Returns the key that a row has in the other version of the table, or undefined if the rows cannot be paired. */
   #keyInOtherVersion(from: TableWriter, to: TableWriter, pair: KvPair): Key | undefined {
     if (this.#target.isStoredAlike) return pair.key;
-    if (this.#writer.codec.hasRowId) return undefined;
+    if (this.#writer.codec.hasRowId || this.#target.past.oldFormat !== undefined) return undefined;
     const matching = from === this.#pastTableWriter ? this.#fromPast : this.#toPast;
     const values = matching.reorder(this.#decode(from, pair).values);
     return to.codec.recordKey(to.codec.handle(values, 0n, this.#session.evaluation.timeZone));

@@ -8,7 +8,6 @@ import {
   type FieldType,
   isInDstGap,
   isPadded,
-  keyVariantRange,
   NO_ROW,
   spaceWeightOf,
   type TimeZone,
@@ -44,8 +43,6 @@ export function compileKeyCondition(condition: KeyCondition, space: KeyPartLayou
   if (condition.kind !== 'and' && condition.kind !== 'or') {
     const { part } = condition;
     const intervals = compilePart(condition, space);
-    const spec = space.parts[part] as KeyPartSpec;
-    if (condition.kind === 'points') return (context) => withKeyVariants({ part, intervals: intervals(context) }, spec);
     return (context) => ({ part, intervals: intervals(context) });
   }
   if (condition.kind === 'and' && condition.listedRows !== undefined)
@@ -53,16 +50,6 @@ export function compileKeyCondition(condition: KeyCondition, space: KeyPartLayou
   const children = condition.conditions.map((child) => compileKeyCondition(child, space));
   if (condition.kind === 'or') return (context) => unionTrees(children.map((child) => child(context)));
   return (context) => intersectAll(children.map((child) => child(context)));
-}
-
-/** Adds to a tree of points the ranges in which legacy keys may also have their values. */
-function withKeyVariants(points: KeyTree, spec: KeyPartSpec): KeyTree | undefined {
-  if (spec.isLegacy !== true) return points;
-  const variants = points.intervals.flatMap(({ start }) => keyVariantRange(start, spec) ?? []);
-  return unionTrees([
-    points,
-    ...variants.map(({ start, end }) => ({ part: points.part, intervals: range(start, end) })),
-  ]);
 }
 
 /** Builds the tree by grouping the rows, part by part. */
@@ -85,7 +72,7 @@ function compileListedRows(lists: readonly KeyCondition[], count: number, space:
       const next = treeOf(rowsByKey.get(key)!, depth + 1, context);
       if (next?.intervals.length !== 0) intervals.push({ start: key, end: endOfKeyPrefix(key), isPoint: true, next });
     }
-    return withKeyVariants({ part, intervals }, space.parts[part] as KeyPartSpec);
+    return { part, intervals };
   };
   return (context) =>
     treeOf(

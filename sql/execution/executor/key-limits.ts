@@ -63,8 +63,6 @@ export interface KeyPartSpec {
   readonly prefix: boolean;
   /** The lower limit of non-NULL values. It is empty for integer handles, which are never NULL. */
   readonly minimum: typeof MIN_NOT_NULL | '';
-  /** The stored keys of a value may be variants of its encoding. See `engine/encoding/legacy-keys.ts`. */
-  readonly isLegacy?: boolean;
   /** The values are encoded by `encodeInValueOrder`, and not as in stored keys. */
   readonly isInValueOrder?: boolean;
 }
@@ -82,7 +80,7 @@ export function encodeKeyBounds(
   if (lower === null || upper === null) return undefined;
   if (lower?.kind === 'above' || upper?.kind === 'below') return undefined;
   // The collation may sort two letters as one, so a prefix does not determine a value's position.
-  if (part.prefix && part.type.collation.stored !== undefined) {
+  if (part.prefix && part.type.collation.root !== undefined) {
     return part.descending ? { start: '', end: DESCENDING_NULL } : { start: part.minimum, end: undefined };
   }
   let lowKey = lower?.kind === 'value' ? encode(lower.floor) : undefined;

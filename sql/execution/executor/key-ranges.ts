@@ -16,7 +16,6 @@ import {
   INT64_MAX,
   INT64_MIN,
   type IndexInfo,
-  inCurrentKeyFormat,
   isGlobalIndex,
   NO_ROW,
   partitionLeaves,
@@ -131,25 +130,8 @@ function compileTableRanges(table: TableInfo, index: IndexInfo | undefined, rang
   if (index === undefined && !table.isCommonHandle) return compileIntRanges(table, ranges);
   const parts = rangeKeyParts(table, index);
   const [prefix, encode] = [keyPrefix(table, index), keyPartEncoder(table, index)];
-  if (parts.some(({ isLegacy }) => isLegacy)) {
-    const encodeCurrent: KeyPartEncoder = (position, value, zone) => {
-      const part = parts[position] as KeyPart;
-      return part.isLegacy ? inCurrentKeyFormat(encode(position, value, zone), part) : encode(position, value, zone);
-    };
-    const compile = hasUnsignedSuffix(table, index) ? compileUnsignedSuffixRanges : compileKeyRanges;
-    return compile(parts, asOneCondition(ranges), prefix, encodeCurrent);
-  }
   if (hasUnsignedSuffix(table, index)) return compileUnsignedSuffixRanges(parts, ranges, prefix, encode);
   return compileKeyRanges(parts, ranges, prefix, encode, isUniqueKeyLookup({ table, index, ranges }));
-}
-
-/** Turns the points and bounds into a condition, whose evaluation knows that a value may have several legacy keys. */
-function asOneCondition({ points, low, high, condition }: KeyRanges): KeyRanges {
-  const conditions = points.map((point, part): KeyCondition => ({ kind: 'points', part, ...point }));
-  if (condition !== undefined) conditions.push(condition);
-  else if ((low ?? high) !== undefined) conditions.push({ kind: 'bounds', part: points.length, low, high });
-  const whole: KeyCondition | undefined = conditions.length === 0 ? undefined : { kind: 'and', conditions };
-  return { points: [], low: undefined, high: undefined, condition: whole };
 }
 
 /** Compiles the ranges of an index whose last part is an unsigned handle. Within a group, they are in value order. */

@@ -22,6 +22,7 @@ import {
 import type { KeyCondition, KeyPoint, PartitionAccess } from '../../planning/plan/physical-plan.ts';
 import {
   compileValueFunction,
+  hasRepeatedValues,
   type PartitionSelector,
   partitionFunction,
   rangeOf,
@@ -95,9 +96,10 @@ function compileLevelPruner(
   count: number,
   condition: KeyCondition | undefined,
 ): SingleLevelPruner | undefined {
-  if (condition === undefined || chooser.hasLegacyKeys) return undefined;
+  if (condition === undefined || table.partitioning?.isOutdated || hasRepeatedValues(partitionFunction(table)))
+    return undefined;
   const columns = chooser.offsets.map((offset) => table.columns[offset] as ColumnInfo);
-  const isInValueOrder = chooser.rule.padsStrings === true;
+  const isInValueOrder = chooser.rule.method === 'range';
   const parts = columns.map(
     ({ type }) => ({ type, descending: false, prefix: false, minimum: MIN_NOT_NULL, isInValueOrder }) as const,
   );

@@ -2,11 +2,11 @@
 
 import { chain, flatMap, isPromise, type ValueOrPromise } from '../../../base/index.ts';
 import type { Operator } from '../../../engine/index.ts';
-import type { MetadataLocks } from '../../coordination/locks/metadata-locks.ts';
 import type { PreparedQuery } from '../../planning/binder/prepare-query.ts';
 import { resultColumns } from '../../planning/binder/result-columns.ts';
 import { isRestricted } from '../../planning/plan/key-ranges.ts';
 import { hasDynamicRanges, type PhysicalPlan, physicalChildren } from '../../planning/plan/physical-plan.ts';
+import type { Catalog } from '../../schema/catalog/catalog.ts';
 import type { PrivilegeRequirement } from '../../statement/required-privileges.ts';
 import type { ResultColumn } from '../../statement/result.ts';
 import type { ExecutablePlan, StatementContext, StatementOutcome } from '../../statement/statement-context.ts';
@@ -39,7 +39,7 @@ export class SelectPlan implements ExecutablePlan {
   readonly #compiled: CompiledQuery;
   readonly #rowAccessMode: RowAccess;
   #rowStorePlan: SelectPlan | undefined;
-  #metadataLocks: MetadataLocks | undefined;
+  #lockingCatalog: Catalog | undefined;
 
   /** For EXPLAIN ANALYZE, `analysis` describes the result that replaces the query's own. */
   constructor(prepared: PreparedQuery, analysis?: Pick<ExecutablePlan, 'columns' | 'needs'>) {
@@ -70,8 +70,8 @@ export class SelectPlan implements ExecutablePlan {
    * Makes a locking read take metadata locks as a write does, because row locks belong to keys, which a copying ALTER
    * TABLE changes.
    */
-  withMetadataLocks(metadataLocks: MetadataLocks): this {
-    if (this.isWrite) this.#metadataLocks = metadataLocks;
+  withMetadataLocks(catalog: Catalog): this {
+    if (this.isWrite) this.#lockingCatalog = catalog;
     return this;
   }
 
@@ -84,14 +84,14 @@ export class SelectPlan implements ExecutablePlan {
   }
 
   execute(statement: StatementContext): ValueOrPromise<StatementOutcome> {
-    const locks = this.#metadataLocks;
-    if (locks === undefined) return this.#execute(statement);
+    const catalog = this.#lockingCatalog;
+    if (catalog === undefined) return this.#execute(statement);
     const { transaction } = statement;
     return chain(
       this.#rowAccessMode === 'share' ? transaction.transactionForLocking() : transaction.transactionForWriting(),
       (begun) => {
         // A schema that has changed during the wait is noticed when the statement takes its timestamp.
-        const wait = lockTables(locks, this.physical.context.lockingReads, begun, statement);
+        const wait = lockTables(catalog, this.physical.context.lockingReads, begun, statement);
         return isPromise(wait) ? wait.then(() => this.execute(statement)) : this.#execute(statement);
       },
     );

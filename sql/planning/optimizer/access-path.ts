@@ -10,12 +10,10 @@ import {
   type Expression,
   type FieldType,
   fieldTypes,
-  hasTwoKeyFormats,
   type IndexColumn,
   type IndexInfo,
   isGlobalIndex,
   isPadded,
-  lacksSpatialEntries,
   needsRestoredData,
   partitionLeaves,
   type TableInfo,
@@ -99,12 +97,10 @@ export interface KeyPart {
   readonly type: FieldType;
   readonly prefix: boolean;
   readonly descending: boolean;
-  /** Equal values may have different keys, so a value is a few ranges that also have other values. */
-  readonly isLegacy: boolean;
 }
 
 /** The key part of a table whose handle is the hidden row id. */
-const ROW_ID: KeyPart = { offset: -1, type: fieldTypes.bigint(), prefix: false, descending: false, isLegacy: false };
+const ROW_ID: KeyPart = { offset: -1, type: fieldTypes.bigint(), prefix: false, descending: false };
 
 type KeyProperty<Value> = (table: TableInfo, index: IndexInfo | undefined) => Value;
 
@@ -128,18 +124,15 @@ export const keyParts = cachedByKey((table, index): readonly KeyPart[] => {
       prefix: part.prefixLength >= 0,
       // Rows are stored in ascending order even if the primary key is declared DESC.
       descending: index !== undefined && part.descending,
-      isLegacy: chosen?.hasLegacyKeys === true && hasTwoKeyFormats(type),
     };
   });
 });
 
-/** Returns whether two values have the same key in this part exactly if they are equal. */
-export function hasExactKeys({ prefix, isLegacy }: KeyPart): boolean {
-  return !prefix && !isLegacy;
-}
-
+/** An outdated key counts as having no parts, so it gives no ranges and no order. */
 function clusteredKey(table: TableInfo): IndexInfo | undefined {
-  return hasClusteredPrimaryKey(table) ? table.indexes.find((candidate) => candidate.primary) : undefined;
+  return hasClusteredPrimaryKey(table)
+    ? table.indexes.find(({ primary, isOutdated }) => primary && !isOutdated)
+    : undefined;
 }
 
 /** MySQL's limit on the parts of a key, which also applies to one that is extended by the primary key. */
@@ -207,13 +200,11 @@ export function paddedOrderOf(
   );
   const parts: number[] = [];
   const stored = storedKeyParts(source.table, path.index);
-  for (const [position, { offset, type, isLegacy }] of stored.entries()) {
+  for (const [position, { offset, type }] of stored.entries()) {
     const isOrdered = ordered.delete(offset);
-    // The legacy keys of a single value have to be merged by the parts that follow.
-    if (points[position]?.values.length === 1 ? isLegacy : isOrdered && isPadded(type)) parts.push(position);
+    if (points[position]?.values.length !== 1 && isOrdered && isPadded(type)) parts.push(position);
   }
   if (parts.length === 0) return undefined;
-  if (parts.some((position) => stored[position]?.isLegacy)) return { parts, sorts: 'keys' };
   const hasListedValues =
     parts.every((position) => position < points.length) && !ordersByUnsignedSuffix(source, path, order);
   return { parts, sorts: hasListedValues || path.listedKeys !== undefined ? 'ranges' : 'keys' };
@@ -224,16 +215,14 @@ const indexEntryOrder = cachedByKey(
   (table, index): { readonly parts: readonly KeyPart[]; readonly isUnique: boolean } => {
     const parts = keyParts(table, index);
     const isWhole = parts.length > 0 && parts.every(({ prefix, type }) => !prefix && !type.nullable);
-    const mayHaveDuplicates = parts.some(({ isLegacy }) => isLegacy) && (index === undefined || index.unique);
-    if (mayHaveDuplicates || index?.hasDuplicates === true) return { parts, isUnique: false };
+    if (index?.hasDuplicates === true) return { parts, isUnique: false };
     if (isWhole && (index === undefined || index.unique)) return { parts, isUnique: true };
     // In a global index, the partition id precedes a hidden row id.
     if (isGlobalIndex(index) && !hasClusteredPrimaryKey(table)) return { parts, isUnique: false };
     const known = new Set(parts.map(({ offset }) => offset));
     const handle = rangeKeyParts(table, undefined);
     if (hasUnsignedIntPrimaryKey(table) && !hasUnsignedSuffix(table, index)) return { parts, isUnique: false };
-    const isUnique = !handle.some(({ isLegacy }) => isLegacy);
-    return { parts: [...parts, ...handle.filter(({ offset }) => !known.has(offset))], isUnique };
+    return { parts: [...parts, ...handle.filter(({ offset }) => !known.has(offset))], isUnique: handle.length > 0 };
   },
 );
 
@@ -245,7 +234,7 @@ export function isUniqueKeyLookup({ table, index, ranges }: KeyAccess & { readon
   const listed = condition === undefined ? 0 : pointKeyPartMask(condition, false);
   const isListed = (position: number): boolean =>
     points[position]?.nullSafe === false || (listed & (1 << position)) !== 0;
-  return rangeKeyParts(table, index).every((part, position) => hasExactKeys(part) && isListed(position));
+  return rangeKeyParts(table, index).every((part, position) => !part.prefix && isListed(position));
 }
 
 function hasOneRowPerValue({ unique, hasDuplicates }: IndexInfo): boolean {
@@ -296,7 +285,7 @@ export function allowedIndexes(source: DataSource): readonly IndexInfo[] {
   const wanted = force ?? use;
   return source.table.indexes.filter((index) => {
     const name = index.name.toLowerCase();
-    if (index.state !== 'public' || index.kind === 'fulltext' || lacksSpatialEntries(index)) return false;
+    if (index.state !== 'public' || index.kind === 'fulltext' || index.isOutdated) return false;
     if (index.primary && hasClusteredPrimaryKey(source.table)) return false;
     if (isGlobalIndex(index) && source.partitions !== undefined) return false;
     if (index.invisible && wanted === undefined) return false;
@@ -343,12 +332,10 @@ export function matchKeyRanges(parts: readonly KeyPart[], conjuncts: readonly Co
     const { values, nullSafe } = equal.condition;
     points.push({ values, nullSafe });
     alternatives *= values.length;
-    if (hasExactKeys(part)) answered.add(equal.conjunct);
+    if (!part.prefix) answered.add(equal.conjunct);
   }
   const rest = rangesAfterPoints(parts, points.length, conjuncts, alternatives);
   for (const conjunct of rest.answered) answered.add(conjunct);
-  // The later parts do not restrict the range of a value's legacy keys.
-  if (parts.slice(0, points.length).some(({ isLegacy }) => isLegacy)) answered.clear();
   const ranges: KeyRanges = { points, low: rest.low, high: rest.high, condition: rest.condition };
   return { ranges, answered, seeks: alternatives * (rest.condition === undefined ? 1 : rangeCount(rest.condition)) };
 }
@@ -365,7 +352,7 @@ export function rangeAccessPath(
   const isUnique = index === undefined ? hasClusteredPrimaryKey(source.table) : hasOneRowPerValue(index);
   const full = isUnique && parts.length > 0 && points.length === parts.length;
   const isPoint =
-    full && points.every(({ values, nullSafe }, i) => values.length === 1 && !nullSafe && hasExactKeys(parts[i]!));
+    full && points.every(({ values, nullSafe }, i) => values.length === 1 && !nullSafe && !parts[i]?.prefix);
   const residual = residualConditions(source, conjuncts, answered);
   const covering = index !== undefined && isCoveringIndex(source, index);
   const offsets = parts.map(({ offset }) => offset);

@@ -46,10 +46,9 @@ export function rangesAfterPoints(
   };
   const leading = used.filter(({ condition }) => isAffordable(condition));
   if (leading.length === 0) return NO_TRAILING_RANGES;
-  const answered =
-    part.prefix || part.isLegacy
-      ? []
-      : leading.map(({ conjunct }) => conjunct).filter(({ condition }) => usesOnlyKeyPart(condition, part.offset));
+  const answered = part.prefix
+    ? []
+    : leading.map(({ conjunct }) => conjunct).filter(({ condition }) => usesOnlyKeyPart(condition, part.offset));
   const whole = allOf(leading.map(({ condition }) => condition));
   if (whole.kind === 'bounds')
     return { low: whole.low, high: whole.high, condition: asNotNullCondition(whole), answered };

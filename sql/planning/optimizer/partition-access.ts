@@ -1,13 +1,6 @@
 /** Plan-time partition selection, from a PARTITION clause and from the conditions on the partition columns. */
 
-import {
-  type Expression,
-  isGlobalIndex,
-  isPadded,
-  partitionLeaves,
-  sqlErrors,
-  type TableInfo,
-} from '../../../engine/index.ts';
+import { type Expression, isGlobalIndex, partitionLeaves, sqlErrors, type TableInfo } from '../../../engine/index.ts';
 import type { Identifier } from '../../../parser/index.ts';
 import { type PartitionSelector, partitionFunction } from '../../schema/partition/partition-function.ts';
 import { type ExpressionMap, readsAnyColumn, rewrite, uidsOf } from '../plan/expressions.ts';
@@ -91,7 +84,6 @@ export function partitionOrder(
   const { rule, offsets, expression } = partitions;
   const isByColumn = rule.method === 'range' && offsets.length === 1 && (expression?.kind ?? 'column') === 'column';
   if (!isByColumn || subpartitions !== undefined || first.expression.kind !== 'column') return 'merge';
-  if (isPadded(first.expression.type) && rule.padsStrings !== true) return 'merge';
   const offset = offsetOf(source, first.expression.index);
   const isAscending = first.descending === (providesOrder(source, path, order) === 'reverse');
   return offset === offsets[0] && isAscending ? 'sequence' : 'merge';

@@ -165,9 +165,8 @@ function providesGrouping(source: DataSource, path: AccessPath, groups: Set<numb
   const parts = keyParts(source.table, index);
   const fixed = new Set(ranges.points.flatMap(({ values }, i) => (values.length === 1 ? [parts[i]?.offset] : [])));
   for (const offset of fixed) if (offset !== undefined) groups.delete(offset);
-  for (const { offset, prefix, isLegacy } of parts) {
+  for (const { offset, prefix } of parts) {
     if (groups.size === 0) return true;
-    if (isLegacy) return false;
     if (fixed.has(offset)) continue;
     if (prefix || !groups.delete(offset)) return false;
   }

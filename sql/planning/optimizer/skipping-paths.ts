@@ -30,7 +30,7 @@ export function skipScanPaths(
   if (lock !== undefined || !figures.isCollected || path.cost <= 2 * SKIP_SCAN_READ_COST) return [];
   if (hasDynamicRanges(path) || path.listedKeys !== undefined || (path.index === undefined && !table.isCommonHandle))
     return [];
-  if (rangeKeyParts(table, path.index).some(({ isLegacy }) => isLegacy)) return [];
+  if (rangeKeyParts(table, path.index).length === 0) return [];
   const parts = keyParts(table, path.index);
   const found: AccessPath[] = [];
   const grouped = groups && groupedKeyPartCount(rangeKeyParts(table, path.index), groups);

@@ -186,9 +186,9 @@ function keyDependencies(
   }));
 }
 
-/** Returns the indexes that the optimizer may rely on. One with legacy keys may have duplicates. */
+/** Returns the indexes that the optimizer may rely on. An outdated one may have duplicates. */
 function provenKeys({ indexes }: TableInfo): readonly IndexInfo[] {
-  return indexes.filter(({ hasLegacyKeys, hasDuplicates }) => hasLegacyKeys !== true && hasDuplicates !== true);
+  return indexes.filter(({ isOutdated, hasDuplicates }) => isOutdated !== true && hasDuplicates !== true);
 }
 
 /** Returns the column offsets of the unique keys whose columns are NOT NULL or have their NULLs filtered out. */

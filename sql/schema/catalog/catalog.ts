@@ -57,6 +57,7 @@ import { DiscardedRanges, recordDiscarded } from './discarded-ranges.ts';
 import { HiddenTables } from './hidden-tables.ts';
 import type { JobRecorder } from './job-recorder.ts';
 import { encodeDatabase, encodeTable } from './meta-json.ts';
+import { OutdatedTables } from './outdated-tables.ts';
 import type { Policies } from './policy-store.ts';
 import { RemovedObjects } from './removed-objects.ts';
 import {
@@ -316,6 +317,7 @@ export class Catalog implements CoordinatedCatalog {
   readonly discarded: DiscardedRanges;
   readonly unfinished: UnfinishedChanges;
   readonly hiddenTables: HiddenTables;
+  readonly outdated: OutdatedTables;
   readonly history: SchemaHistory;
   readonly statistics = new TableStatistics();
   readonly #virtualSchemas = new Map<string, VirtualSchema>();
@@ -362,6 +364,7 @@ export class Catalog implements CoordinatedCatalog {
     this.#storage = storage;
     this.history = new SchemaHistory(storage, options.timers);
     this.discarded = new DiscardedRanges(storage);
+    this.outdated = new OutdatedTables(options);
     this.hiddenTables = new HiddenTables(this);
     this.unfinished = new UnfinishedChanges(this, options.timers);
     this.#snapshot = snapshot;
@@ -406,6 +409,7 @@ export class Catalog implements CoordinatedCatalog {
       if (kept?.id !== info.id) this.statistics.forget(info.id);
       if (kept?.id !== info.id || counterDatabaseId(kept) !== counterDatabaseId(info)) this.ids.forgetTable(info);
     }
+    this.outdated.follow(tables);
     for (const listener of this.listeners) listener(tables);
   }
 

@@ -14,6 +14,8 @@ export interface JobWork {
   readonly kind: 'index' | 'copy';
   /** The table definition before the change, in its stored form. */
   readonly before: unknown;
+  /** For a migration, the new definition in its stored form. Other jobs derive it from their statement again. */
+  readonly draft?: string | undefined;
   /** Rows below this key (in hex) have been processed. */
   readonly position?: string | undefined;
   /** The ids of the shadow table and of the change log, which lists the rows modified during the copy. */
@@ -23,7 +25,7 @@ export interface JobWork {
   readonly partitionIds?: readonly TableId[] | undefined;
   /** The id of the map from old to new row handles, if the handles change. */
   readonly handlesId?: TableId | undefined;
-  /** The newest format of string keys when the job began. It is absent for format 1. */
+  /** The format of the string keys that the job writes. A job in another one than the current is not resumed. */
   readonly keyFormat?: number | undefined;
 }
 

@@ -11,11 +11,11 @@ import {
   type DatabaseInfo,
   DateTime,
   type Datum,
-  dependsOnKeyFormat,
   type FieldType,
   type ForeignKeyInfo,
   type IndexInfo,
   type SchemaState,
+  SPATIAL_INDEX_FORMAT,
   STRING_KEY_FORMAT,
   stableTableId,
   type TableInfo,
@@ -24,6 +24,7 @@ import {
 import { counterDatabaseId } from '../../coordination/ids/stored-counter.ts';
 import { decodeRecord, encodeRecord } from '../../metadata/json-records.ts';
 import { datumFromText, datumToText } from './datum-text.ts';
+import { hasFormatDependentKeys, withOldFormatsKept, withOldFormatsMarked } from './old-table-formats.ts';
 import {
   decodePartitioning,
   encodePartitioning,
@@ -83,10 +84,11 @@ interface IndexJson {
   readonly vector_metric?: IndexInfo['metric'];
   readonly is_global?: boolean;
   /** The format of the strings in the keys, if they depend on it. It is absent for format 1. */
-  readonly key_format?: number;
+  readonly key_format?: number | undefined;
+  readonly suspended?: IndexInfo['suspended'];
 }
 
-interface TableJson {
+export interface TableJson {
   readonly id: number;
   readonly name: NameJson;
   readonly charset: string;
@@ -138,6 +140,7 @@ interface TableJson {
     readonly checkOrders?: Readonly<Record<number, number>> | undefined;
     /** Ids of the indexes whose definitions say USING BTREE. */
     readonly btree?: readonly number[] | undefined;
+    readonly lostPartitions?: true | undefined;
     readonly filledFrom?: number;
     readonly counterDatabaseId?: number;
     /** Defaults to the table's id. */
@@ -236,16 +239,17 @@ export function encodeTable(info: TableInfo): Buffer {
       implied: idsOfMatchingItems(info.indexes, (index) => index.implied),
       checkOrders: valuesById(info.indexes, (index) => index.checkOrder),
       btree: idsOfMatchingItems(info.indexes, (index) => index.namesBtree),
-      words: idsOfMatchingItems(info.indexes, (index) => index.hasWords),
+      words: idsOfMatchingItems(info.indexes, ({ kind }) => kind === 'fulltext'),
       stopwords: idsOfMatchingItems(info.indexes, (index) => index.hasStopwords),
       ngrams: idsOfMatchingItems(info.indexes, (index) => index.parser === 'ngram'),
-      spatial: valuesById(info.indexes, (index) => index.spatialFormat),
+      spatial: valuesById(info.indexes, ({ kind }) => (kind === 'spatial' ? SPATIAL_INDEX_FORMAT : undefined)),
       expressions: idsOfMatchingItems(info.columns, (column) => column.isIndexExpression),
       elements: valuesById(info.columns, ({ elementType }) => elementType && encodeType(elementType)),
       declaredTypes: valuesById(info.columns, (column) => column.declaredType),
       vectors: valuesById(info.columns, ({ type }) => type.vector),
       srids: valuesById(info.columns, ({ type }) => type.geometry?.srid),
       collated: idsOfMatchingItems(info.columns, (column) => column.namesCollation),
+      lostPartitions: info.hasLostPartitions,
       ...(info.filledFrom === undefined ? {} : { filledFrom: info.filledFrom }),
       ...(stableTableId(info) === info.id ? {} : { identity: stableTableId(info) }),
       ...(counterDatabaseId(info) === info.databaseId ? {} : { counterDatabaseId: counterDatabaseId(info) }),
@@ -253,7 +257,7 @@ export function encodeTable(info: TableInfo): Buffer {
       ...(info.notesId === undefined ? {} : { notesId: info.notesId }),
     },
   };
-  return encodeRecord(json);
+  return encodeRecord(withOldFormatsKept(json, info));
 }
 
 export function decodeTable(databaseId: DatabaseId, bytes: Uint8Array): TableInfo {
@@ -270,7 +274,7 @@ export function decodeTable(databaseId: DatabaseId, bytes: Uint8Array): TableInf
       ...(collated?.includes(column.id) === true ? { namesCollation: true } : {}),
     };
   });
-  return {
+  return withOldFormatsMarked(json, {
     id: json.id as TableId,
     ...(json.shoal.identity === undefined ? {} : { identity: json.shoal.identity as TableId }),
     ...(json.shoal.job === undefined ? {} : { job: json.shoal.job }),
@@ -285,13 +289,11 @@ export function decodeTable(databaseId: DatabaseId, bytes: Uint8Array): TableInf
     comment: json.comment,
     columns,
     indexes: json.index_info.map((index) => ({
-      ...decodeIndex(index, columns),
+      ...decodeIndex(index),
       ...(json.shoal.implied?.includes(index.id) === true ? { implied: true } : {}),
       ...(json.shoal.checkOrders?.[index.id] === undefined ? {} : { checkOrder: json.shoal.checkOrders[index.id] }),
       ...(json.shoal.btree?.includes(index.id) === true ? { namesBtree: true } : {}),
-      ...(json.shoal.words?.includes(index.id) === true ? { hasWords: true } : {}),
       ...(json.shoal.stopwords?.includes(index.id) === true ? { hasStopwords: true } : {}),
-      ...(json.shoal.spatial?.[index.id] === undefined ? {} : { spatialFormat: json.shoal.spatial[index.id] }),
       ...(json.shoal.ngrams?.includes(index.id) === true ? { parser: 'ngram' as const } : {}),
     })),
     foreignKeys: json.fk_info,
@@ -310,7 +312,8 @@ export function decodeTable(databaseId: DatabaseId, bytes: Uint8Array): TableInf
     updateTs: json.update_timestamp,
     state: stateOf(json.state),
     options: json.shoal.options,
-  };
+    ...(json.shoal.lostPartitions && { hasLostPartitions: true }),
+  });
 }
 
 function withDeclaredType(
@@ -396,12 +399,13 @@ function encodeIndex(table: TableInfo, index: IndexInfo): IndexJson {
     is_invisible: index.invisible,
     vector_metric: index.metric,
     ...(index.global === true && { is_global: true }),
-    ...(index.hasLegacyKeys !== true && dependsOnKeyFormat(table, index) && { key_format: STRING_KEY_FORMAT }),
+    suspended: index.suspended,
+    ...(hasFormatDependentKeys(table, index) && { key_format: STRING_KEY_FORMAT }),
   };
 }
 
-function decodeIndex(json: IndexJson, columns: readonly ColumnInfo[]): IndexInfo {
-  const index: IndexInfo = {
+function decodeIndex(json: IndexJson): IndexInfo {
+  return {
     id: json.id as IndexId,
     name: json.idx_name.O,
     columns: json.idx_cols.map((part) => ({
@@ -417,9 +421,8 @@ function decodeIndex(json: IndexJson, columns: readonly ColumnInfo[]): IndexInfo
     kind: indexKinds[json.index_type - 1] ?? 'btree',
     comment: json.comment,
     state: stateOf(json.state),
+    ...(json.suspended && { suspended: json.suspended }),
   };
-  const isLegacy = json.key_format === undefined && dependsOnKeyFormat({ columns }, index);
-  return isLegacy ? { ...index, hasLegacyKeys: true } : index;
 }
 
 export function isSameTable(left: TableInfo, right: TableInfo): boolean {

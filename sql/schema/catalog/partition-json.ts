@@ -10,21 +10,23 @@ import type {
   PartitionPart,
   PartitionRule,
 } from '../../../engine/index.ts';
+import { STRING_KEY_FORMAT } from '../../../engine/index.ts';
 
 export interface NameJson {
   readonly O: string;
   readonly L: string;
 }
 
-interface PartitionRuleJson {
+export interface PartitionRuleJson {
   /** TiDB's numbers: 1 RANGE, 2 HASH, 3 LIST, 4 KEY. */
   readonly type: number;
   readonly expr: string;
   readonly columns: readonly NameJson[];
   readonly linear?: boolean;
   readonly algorithm?: 1;
-  readonly pads_strings?: true;
-  readonly key_format?: number;
+  /** Earlier releases placed strings differently, and lack these. See `old-table-formats.ts`. */
+  readonly pads_strings?: true | undefined;
+  readonly key_format?: number | undefined;
 }
 
 interface PartitionPartJson {
@@ -45,7 +47,7 @@ export interface PartitioningJson extends PartitionRuleJson {
   readonly num: number;
   /** Defaults to 'names'. */
   readonly listing?: PartitionDeclarationStyle;
-  readonly subpartition?: PartitionRuleJson & { readonly listing: PartitionDeclarationStyle };
+  readonly subpartition?: (PartitionRuleJson & { readonly listing: PartitionDeclarationStyle }) | undefined;
   readonly definitions: readonly DefinitionJson[];
   readonly leftovers?: PartitioningInfo['leftovers'];
 }
@@ -56,21 +58,13 @@ export function nameJson(name: string): NameJson {
   return { O: name, L: name.toLowerCase() };
 }
 
-function encodeRule({
-  method,
-  expression,
-  columns,
-  linear,
-  algorithm,
-  padsStrings,
-  keyFormat,
-}: PartitionRule): PartitionRuleJson {
+function encodeRule({ method, expression, columns, linear, algorithm }: PartitionRule): PartitionRuleJson {
   return {
     type: METHODS.indexOf(method) + 1,
     expr: expression ?? '',
     columns: columns.map(nameJson),
-    ...(padsStrings && { pads_strings: padsStrings }),
-    ...(keyFormat === undefined ? {} : { key_format: keyFormat }),
+    ...(method === 'range' && expression === undefined && { pads_strings: true }),
+    ...(method === 'key' && { key_format: STRING_KEY_FORMAT }),
     ...(linear ? { linear } : {}),
     ...(algorithm === undefined ? {} : { algorithm }),
   };
@@ -99,22 +93,12 @@ export function encodePartitioning(info: PartitioningInfo): PartitioningJson {
   };
 }
 
-function decodeRule({
-  type,
-  expr,
-  columns,
-  linear = false,
-  algorithm,
-  pads_strings: padsStrings,
-  key_format: keyFormat,
-}: PartitionRuleJson): PartitionRule {
+function decodeRule({ type, expr, columns, linear = false, algorithm }: PartitionRuleJson): PartitionRule {
   return {
     method: METHODS[type - 1] ?? 'hash',
     linear,
     expression: expr === '' ? undefined : expr,
     columns: columns.map(({ O }) => O),
-    ...(padsStrings && { padsStrings }),
-    ...(keyFormat === undefined ? {} : { keyFormat }),
     ...(algorithm === undefined ? {} : { algorithm }),
   };
 }

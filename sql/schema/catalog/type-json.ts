@@ -6,7 +6,6 @@ import {
   type FieldType,
   findCharset,
   findCollation,
-  legacyCollationVariant,
   type TypeClass,
   type TypeName,
 } from '../../../engine/index.ts';
@@ -75,7 +74,7 @@ export function encodeType(type: FieldType): TypeJson {
     Charset: type.charset.name,
     Collate: type.collation.name,
     Elems: type.elements.length > 0 ? type.elements : null,
-    ...(type.collation.stored === undefined ? {} : { OwnOrder: true }),
+    ...(type.collation.root === undefined ? {} : { OwnOrder: true }),
   };
 }
 
@@ -96,7 +95,7 @@ export function decodeType(json: TypeJson): FieldType {
     length: json.Flen,
     scale: json.Decimal,
     charset,
-    collation: json.OwnOrder === true ? collation : legacyCollationVariant(collation),
+    collation,
     elements: json.Elems ?? [],
   };
 }

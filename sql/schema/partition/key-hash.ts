@@ -26,13 +26,13 @@ type ColumnHash = (state: HashState, value: Datum) => void;
 export function compileKeyHash(
   { columns }: Pick<TableInfo, 'columns'>,
   offsets: readonly number[],
-  { algorithm, keyFormat }: PartitionRule,
+  { algorithm }: PartitionRule,
 ): (row: readonly Datum[]) => number {
   const parts = offsets.map((offset) => {
     const { type } = columns[offset] as { type: FieldType };
     return {
       offset,
-      add: type.class === 'string' ? textHash(type, keyFormat === undefined) : columnHash(type, algorithm === 1),
+      add: type.class === 'string' ? textHash(type) : columnHash(type, algorithm === 1),
     };
   });
   return (row) => {
@@ -90,8 +90,8 @@ const LATIN1_WEIGHTS: readonly number[] = Array.from({ length: 256 }, (_, byte) 
 const FNV_BASIS = 0x84222325;
 const FNV_PRIME = 0x1b3;
 
-/** Hashes collation weights, so that equal strings have equal hashes, except with legacy keys. */
-function textHash(type: FieldType, isLegacy: boolean): ColumnHash {
+/** Hashes collation weights, so that equal strings have equal hashes. */
+function textHash(type: FieldType): ColumnHash {
   const { collation, charset: stored, length } = type;
   const { name, charset } = collation;
   const isBytes = /^utf8mb\d_(0900_)?bin$/.test(name);
@@ -104,7 +104,7 @@ function textHash(type: FieldType, isLegacy: boolean): ColumnHash {
       state.hash = hashWeights(state.hash, collation.sortKey(whole));
     };
   }
-  if (name === 'gbk_chinese_ci' && collation.stored !== undefined) {
+  if (name === 'gbk_chinese_ci') {
     // MySQL hashes the encoded bytes, and gives each one in the ASCII range the weight of that character.
     return (state, value) => {
       for (const byte of stored.encode(trimEndSpaces(value as string)))
@@ -114,7 +114,6 @@ function textHash(type: FieldType, isLegacy: boolean): ColumnHash {
         );
     };
   }
-  const sortKey = (isLegacy ? collation.legacySortKey : undefined) ?? collation.sortKey;
   const isWide = /^(utf8|ucs2|utf16|utf32)/.test(charset) && !name.includes('_unicode_');
   return (state, value) => {
     const text = collation.padSpace || isBytes ? trimEndSpaces(value as string) : (value as string);
@@ -122,7 +121,7 @@ function textHash(type: FieldType, isLegacy: boolean): ColumnHash {
       for (const byte of Buffer.from(text)) addByte(state, byte);
       return;
     }
-    const key = sortKey(text);
+    const key = collation.sortKey(text);
     if (!isWide) {
       for (let at = 0; at < key.length; at++) addByte(state, key.charCodeAt(at));
       return;

@@ -12,10 +12,8 @@ import {
   type Expression,
   encodeInValueOrder,
   encodeKeyDatum,
-  encodeLegacyKeyDatum,
   type FieldType,
   fieldTypes,
-  hasTwoKeyFormats,
   type IndexInfo,
   type PartitioningInfo,
   type PartitionPart,
@@ -44,8 +42,6 @@ export interface PartitionSelector {
   readonly types: readonly FieldType[];
   /** Encodes one part of a key. */
   readonly encode: (value: Datum, type: FieldType) => string;
-  /** Equal strings may be in different partitions. See `engine/encoding/legacy-keys.ts`. */
-  readonly hasLegacyKeys: boolean;
   /** For RANGE, the upper bounds in ascending order. Otherwise empty. */
   readonly bounds: readonly string[];
   /** For LIST, the partition of each encoded value. */
@@ -72,10 +68,6 @@ export class PartitionFunction {
     this.#subpartitionsPerPartition = Math.max(1, partitions[0]?.subpartitions.length ?? 0);
     this.subpartitions = rule && makeSelector(table, rule, partitions[0]?.subpartitions ?? []);
     this.#timestampOffsets = this.offsets.filter((offset) => table.columns[offset]?.type.name === 'timestamp');
-  }
-
-  get hasLegacyKeys(): boolean {
-    return this.partitions.hasLegacyKeys || this.subpartitions?.hasLegacyKeys === true;
   }
 
   /** The offsets of all partition and subpartition columns. */
@@ -139,15 +131,13 @@ function makeSelector(table: TableInfo, rule: PartitionRule, parts: readonly Par
     expression === undefined
       ? offsets.map((offset) => (table.columns[offset] as ColumnInfo).type)
       : [fieldTypes.bigint({ unsigned: expression.type.unsigned })];
-  const hasLegacyKeys = types.some(hasTwoKeyFormats) && needsLegacyKeys(rule, parts, types);
-  const encode = hasLegacyKeys ? encodeLegacyKeyDatum : rule.padsStrings === true ? encodeInValueOrder : encodeKeyDatum;
+  const encode = rule.method === 'range' && expression === undefined ? encodeInValueOrder : encodeKeyDatum;
   const own = {
     rule,
     offsets,
     expression,
     types,
     encode,
-    hasLegacyKeys,
     bounds: [],
     listed: new Map<string, number>(),
   };
@@ -171,19 +161,10 @@ function makeSelector(table: TableInfo, rule: PartitionRule, parts: readonly Par
   return { ...own, bounds, choose: (row) => rangeOf(bounds, keyOf(row)) };
 }
 
-/** Returns whether the existing rows are found in their partitions only by legacy keys. */
-function needsLegacyKeys(
-  rule: PartitionRule,
-  parts: readonly PartitionWithValues[],
-  types: readonly FieldType[],
-): boolean {
-  if (rule.method === 'key') return rule.keyFormat === undefined;
-  if (rule.method === 'range') return rule.padsStrings !== true;
-  // Every row has a listed value, so the format matters only if two of those are equal.
-  const keys = parts.flatMap(({ values = [] }) =>
-    values.map((text) => keyOfValues(text, { types, encode: encodeKeyDatum })),
-  );
-  return new Set(keys).size < keys.length;
+/** Returns whether two values of a LIST are equal. Earlier releases compared some strings differently, and accepted that. */
+export function hasRepeatedValues({ partitioning, partitions: { rule, listed } }: PartitionFunction): boolean {
+  const count = partitioning.partitions.reduce((sum, { values }) => sum + values.length, 0);
+  return rule.method === 'list' && listed.size < count;
 }
 
 /** Returns the position of the range that contains the key, or -1 if it is above the last one. */

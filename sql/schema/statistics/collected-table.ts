@@ -39,7 +39,7 @@ export interface IndexStatistics {
 /** Returns a name that is equal for types whose keys are comparable. */
 export function keyTypeOf(type: FieldType): string {
   const { class: typeClass, unsigned, collation, length, scale } = type;
-  if (typeClass === 'string') return `string ${collation.name}${collation.stored === undefined ? '' : ' by language'}`;
+  if (typeClass === 'string') return `string ${collation.name}${collation.root === undefined ? '' : ' by language'}`;
   if (typeClass === 'decimal') return `decimal ${length} ${scale}`;
   return unsigned ? `${typeClass} unsigned` : typeClass;
 }

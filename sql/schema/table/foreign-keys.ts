@@ -26,10 +26,8 @@ import {
   sqlErrors,
   type TableInfo,
 } from '../../../engine/index.ts';
-import type { Scanner } from '../../../tikv-lite/index.ts';
 import { firstPage } from '../../metadata/range-scans.ts';
 import type { CatalogSnapshot, ReferencingKey } from '../catalog/catalog-snapshot.ts';
-import { LegacyIndex } from './legacy-index.ts';
 import { LockingReader } from './locking-reader.ts';
 import { isSameValue, type RowImage, type StoredRow } from './stored-row.ts';
 import { tableCodec } from './table-codec.ts';
@@ -288,7 +286,7 @@ async function findRows(session: WriteSession, search: RowSearch, ts: Ts): Promi
     return row === undefined ? [] : [row];
   }
   const { values, prefix, prefixOf, handleOf } = path;
-  const scanner = scanPath(reader, path);
+  const scanner = reader.scan(prefixRange(path.prefix), {});
   const rows: StoredRow[] = [];
   try {
     while (rows.length < limit) {
@@ -325,7 +323,7 @@ async function requireParent(session: WriteSession, search: RowSearch): Promise<
     }
     if ((await reader.get(record)) !== undefined) key = record;
   } else {
-    key = (await firstPage(scanPath(reader, path), 1))[0]?.key;
+    key = (await firstPage(reader.scan(prefixRange(path.prefix), {}), 1))[0]?.key;
   }
   if (key !== undefined) references.requireParent(key, reader.view.ts);
   return key !== undefined;
@@ -346,8 +344,6 @@ type SearchPath =
       /** A row that has the wanted values, and NULL elsewhere. */
       readonly values: readonly Datum[];
       readonly prefix: Key;
-      /** Set if equal values may also be under other prefixes. */
-      readonly legacy: LegacyIndex | undefined;
       prefixOf(row: readonly Datum[]): Key;
       handleOf(pair: KvPair): Handle;
     };
@@ -365,23 +361,17 @@ export function searchPath({ zone }: WriteSession, { table, offsets, wanted }: R
     values[offset] = wanted[i] ?? null;
   });
   const isHandle = index.primary && (table.pkIsHandle || table.isCommonHandle);
-  const legacy = index.hasLegacyKeys && new LegacyIndex(table, index, offsets.length);
-  if (isHandle && index.columns.length === offsets.length && legacy === undefined)
+  if (isHandle && index.columns.length === offsets.length)
     return { kind: 'record', handle: codec.handle(values, 0n, zone) };
   const prefixOf = (row: readonly Datum[]): Key => {
     const inIndexOrder = index.columns.slice(0, offsets.length).map((part) => row[part.columnOffset] ?? null);
-    const prefix = isHandle
+    return isHandle
       ? ((codec.recordPrefix + encodeHandleValues(table, inIndexOrder, zone)) as Key)
       : codec.indexCodec(index).encodePrefix(inIndexOrder, zone);
-    return legacy?.representativeOf(prefix) ?? prefix;
   };
   const handleOf = ({ key, value }: KvPair): Handle =>
     isHandle ? codec.handleOf(key) : codec.indexCodec(index).decodeHandle(key, value);
-  return { kind: 'prefix', values, prefix: prefixOf(values), legacy, prefixOf, handleOf };
-}
-
-function scanPath(reader: LockingReader, { prefix, legacy }: Extract<SearchPath, { kind: 'prefix' }>): Scanner {
-  return legacy?.scanEqual(reader, prefix) ?? reader.scan(prefixRange(prefix), {});
+  return { kind: 'prefix', values, prefix: prefixOf(values), prefixOf, handleOf };
 }
 
 function indexStartsWithColumns(index: IndexInfo, offsets: readonly number[]): boolean {

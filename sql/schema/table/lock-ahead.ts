@@ -180,7 +180,7 @@ export async function lockChildRows(
       const path = wanted.includes(null)
         ? undefined
         : searchPath(session, { table: key.table, offsets: key.own, wanted });
-      if (path?.kind === 'record' || path?.legacy !== undefined) return 0;
+      if (path?.kind === 'record') return 0;
       targets.push(path && { range: prefixRange(path.prefix), handleOf: path.handleOf });
     }
     const previews = (await reader.prefetchRanges(targets.flatMap((target) => target?.range ?? []))).values();

@@ -335,7 +335,7 @@ export class RowChanger {
     if (columns === undefined) return !this.writer.codec.hasUniqueIndex;
     // A row that moves to another partition rewrites its entries in global indexes.
     if (table.indexes.some(isGlobalIndex) && partitionFunction(table).offsets.some(isChanged)) return false;
-    const uniqueParts = table.indexes.flatMap((index) => (index.unique || index.primary ? index.columns : []));
+    const uniqueParts = table.indexes.flatMap((index) => (index.unique || index.suspended ? index.columns : []));
     return !foreignKeys.usesColumns(columns) && !uniqueParts.some(({ columnOffset }) => columns.has(columnOffset));
   }
 

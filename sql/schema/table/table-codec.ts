@@ -1,6 +1,6 @@
 /** Encoders and decoders of one table at one schema version, made once and shared by all plans and sessions. */
 
-import { encodeUint64, type IndexId, type Key, SoftMap, type TableId, type Ts } from '../../../base/index.ts';
+import { encodeUint64, type Key, SoftMap, type TableId, type Ts } from '../../../base/index.ts';
 import {
   type ColumnInfo,
   type Datum,
@@ -25,7 +25,6 @@ import {
 import { type PartitionFunction, partitionFunction } from '../partition/partition-function.ts';
 import { encodePartitionId, LocalIndexCodec, partitionIdInKey, recordKeyIn } from '../partition/partition-keys.ts';
 import { MultiValuedIndex } from './array-index.ts';
-import { LegacyIndex } from './legacy-index.ts';
 import { SpatialIndexCodec } from './spatial-index.ts';
 import { FulltextIndex } from './word-index.ts';
 import { hasTimeZoneDependentRules } from './zone-dependence.ts';
@@ -48,8 +47,8 @@ export class TableCodec {
   readonly hasUniqueIndex: boolean;
   /** The unique indexes are checked in another order than that of the definition. */
   readonly hasCheckOrder: boolean;
-  /** The unique indexes with legacy keys, by index id. */
-  readonly legacyUniqueIndexes: ReadonlyMap<IndexId | undefined, LegacyIndex>;
+  /** The indexes of `IndexInfo.suspended` keys. */
+  readonly suspendedKeys: readonly IndexCodec[];
   /** DDL may be writing index entries for existing rows, or deleting leftover ones. */
   readonly isBeingIndexed: boolean;
   /** The table has no clustered key, so its handles are hidden row ids. */
@@ -70,15 +69,14 @@ export class TableCodec {
     this.indexes = codecs.filter(({ index }) => index.state !== 'delete-only');
     this.fading = codecs.filter(({ index }) => index.state === 'delete-only');
     this.texts = table.indexes
-      .filter(({ hasWords, state }) => hasWords === true && state !== 'none')
+      .filter(({ kind, state, isOutdated }) => kind === 'fulltext' && state !== 'none' && !isOutdated)
       .map((index) => new FulltextIndex(table, index));
     this.arrays = table.indexes
       .filter(({ kind, state }) => kind === 'array' && state !== 'none')
       .map((index) => new MultiValuedIndex(table, index, newIndexCodec));
-    this.hasUniqueIndex = [...this.indexes, ...this.arrays].some(({ index }) => index.unique);
+    this.hasUniqueIndex = [...this.indexes, ...this.arrays].some(({ index }) => index.unique || index.suspended);
     this.hasCheckOrder = table.indexes.some(({ checkOrder }) => checkOrder !== undefined);
-    const legacy = table.indexes.filter(({ unique, hasLegacyKeys }) => unique && hasLegacyKeys === true);
-    this.legacyUniqueIndexes = new Map(legacy.map((index) => [index.id, new LegacyIndex(table, index)]));
+    this.suspendedKeys = this.indexes.filter(({ index }) => index.suspended !== undefined);
     this.isBeingIndexed = hasLeftovers(table) || table.indexes.some(({ state }) => state === 'write-only');
     this.dependsOnZone = hasTimeZoneDependentRules(table);
     this.hasRowId = !table.pkIsHandle && !table.isCommonHandle;
@@ -145,7 +143,7 @@ export class TableCodec {
 }
 
 function newIndexCodec(table: TableInfo, index: IndexInfo): IndexCodec {
-  if (index.spatialFormat !== undefined) return new SpatialIndexCodec(table, index);
+  if (index.kind === 'spatial') return new SpatialIndexCodec(table, index);
   const isLocal = table.partitioning !== undefined && !isGlobalIndex(index);
   return isLocal ? new LocalIndexCodec(table, index) : new IndexCodec(table, index);
 }

@@ -43,10 +43,9 @@ import {
 import { isTemporaryTable } from '../../metadata/temporary-ids.ts';
 import type { RowOperation } from '../../statement/usage.ts';
 import type { MultiValuedIndexEntry } from './array-index.ts';
-import type { LegacyIndex } from './legacy-index.ts';
 import { isSameValue, type StoredRow } from './stored-row.ts';
 import { type TableCodec, tableCodec } from './table-codec.ts';
-import { lockAndRead, lockNewOrShareExisting, shareLockDuplicate } from './unique-key-locks.ts';
+import { lockAndRead, lockEqualEntries, lockNewOrShareExisting, shareLockDuplicate } from './unique-key-locks.ts';
 import { PLACEHOLDER_ENTRY_VALUE } from './word-index.ts';
 import { KEYS_PER_LOCK_REQUEST, type WriteSession } from './write-session.ts';
 
@@ -136,36 +135,25 @@ export class TableWriter {
   lockUniqueKeys(session: WriteSession, row: NewRow): ValueOrPromise<void> {
     const keys = this.uniqueKeys(row);
     if (!this.#seeksEqualKeys(session)) return this.#lockUniqueKeys(session, row, keys);
-    return this.#withEqualKeys(session, keys).then((all) => this.#lockUniqueKeys(session, row, all));
+    return this.#withEqualKeys(session, keys, row).then((all) => this.#lockUniqueKeys(session, row, all));
   }
 
-  /** Whether a duplicate may have another key than the new row, as it may in an index with legacy keys. */
+  /** Whether a duplicate may have another key than the new row, as it has in a suspended key. */
   #seeksEqualKeys(session: WriteSession): boolean {
-    return this.codec.legacyUniqueIndexes.size > 0 && !session.repeatsHistory;
+    return this.codec.suspendedKeys.length > 0 && !session.repeatsHistory;
   }
 
-  #legacyIndexOf({ index }: UniqueKey): LegacyIndex | undefined {
-    return this.codec.legacyUniqueIndexes.get((index?.index ?? this.table.indexes.find(({ primary }) => primary))?.id);
-  }
-
-  /** Adds the existing keys that equal one of `keys`. A row that already has an equal one among `own` may keep it. */
+  /** Adds the entries of suspended keys that have the row's values. It may keep the values that it had `before`. */
   async #withEqualKeys(
     session: WriteSession,
     keys: readonly UniqueKey[],
-    own: readonly UniqueKey[] = [],
+    row: StoredRow,
+    before?: StoredRow,
   ): Promise<readonly UniqueKey[]> {
     const all: UniqueKey[] = [];
-    for (const taken of keys) {
-      const { key, index } = taken;
-      const legacy = this.#legacyIndexOf(taken);
-      all.push(taken);
-      if (legacy === undefined) continue;
-      const representative = legacy.representativeOf(key);
-      const isKept = own.some((old) => old.index === index && legacy.representativeOf(old.key) === representative);
-      const equal = await legacy.lockAndFindEqualKeys(session, key);
-      if (!isKept) all.push(...equal.map((other) => ({ key: other, index })));
-    }
-    return all;
+    for (const index of this.codec.suspendedKeys)
+      for (const key of await lockEqualEntries(session, index, row, before)) all.push({ key, index });
+    return [...all, ...keys];
   }
 
   /**
@@ -378,12 +366,11 @@ export class TableWriter {
     }
     const change: RowChange = { before, after, entries };
     if (this.codec.arrays.length > 0) this.#updateMultiValuedEntries(session, change, { entries, given, taken });
-    if (given.length === 0 && taken.length === 0) return change;
+    if (given.length === 0 && taken.length === 0 && !this.#seeksEqualKeys(session)) return change;
     const locked = given.length === 0 ? undefined : this.#lock(session, given);
     const claim = (keys: readonly UniqueKey[]) => chain(this.#lockUniqueKeys(session, after, keys), () => change);
     if (!this.#seeksEqualKeys(session)) return chain(locked, () => claim(taken));
-    const own = this.uniqueKeys(this.encode(session, before));
-    return chain(locked, () => this.#withEqualKeys(session, taken, own).then(claim));
+    return chain(locked, () => this.#withEqualKeys(session, taken, after, before).then(claim));
   }
 
   /** Adds the entry changes for array elements that are added, removed or point to a new handle. */
@@ -486,7 +473,7 @@ export class TableWriter {
     const hasUniqueArray = this.codec.arrays.some(({ index }) => index.unique);
     const lastUnique = hasUniqueArray ? null : this.codec.indexes.findLast(({ index }) => index.unique);
     const own = this.uniqueKeys(row);
-    const keys = this.#seeksEqualKeys(session) ? await this.#withEqualKeys(session, own) : own;
+    const keys = this.#seeksEqualKeys(session) ? await this.#withEqualKeys(session, own, row) : own;
     for (const [position, { key, index }] of keys.entries()) {
       const buffered = transaction.buffered(key);
       const value = buffered === undefined ? await read(locks, key) : buffered;

@@ -1,9 +1,12 @@
 /** The locks of duplicate key checks. A free key is locked exclusively, for the row that is about to take it. */
 
-import { chain, type Key, type ValueOrPromise } from '../../../base/index.ts';
+import { chain, type Key, prefixRange, type ValueOrPromise } from '../../../base/index.ts';
+import type { IndexCodec } from '../../../engine/index.ts';
 import { TransactionError } from '../../../tikv-lite/index.ts';
+import { scanAll } from '../../metadata/range-scans.ts';
 import { LockingReader } from './locking-reader.ts';
 import { changedWhileLockingError, type StatementLocks } from './statement-locks.ts';
+import type { StoredRow } from './stored-row.ts';
 import type { WriteSession } from './write-session.ts';
 
 /** Locks the key exclusively and returns its value, for a statement that changes the row which has the key. */
@@ -47,4 +50,26 @@ export function shareLockDuplicate({ locks, statement }: WriteSession, key: Key)
   return chain(transaction.lockKeys([key], options), ({ values }) => {
     if (!values.has(key)) throw changedWhileLockingError();
   });
+}
+
+/**
+ * Returns the entries of a non-unique index that have the row's values, unless the row had those `before`. It first locks
+ * their common prefix, as every writer of these values does, so that none can be added until the transaction ends.
+ */
+export async function lockEqualEntries(
+  { locks, zone }: WriteSession,
+  index: IndexCodec,
+  row: StoredRow,
+  before: StoredRow | undefined,
+): Promise<readonly Key[]> {
+  const valuesOf = ({ values }: StoredRow) =>
+    index.index.columns.map(({ columnOffset }) => values[columnOffset] ?? null);
+  const encoded = index.encodePrefix(valuesOf(row), zone);
+  if (valuesOf(row).includes(null) || (before && index.encodePrefix(valuesOf(before), zone) === encoded)) return [];
+  // The entry of a local index begins with the id of its partition.
+  const prefix = index.encodeKey(row.values, row.handle, zone).slice(0, encoded.length) as Key;
+  await locks.refreshForUpdateTs();
+  await lockAndRead(locks, prefix);
+  await locks.advanceToNow();
+  return (await scanAll(locks.latest.reader, prefixRange(prefix))).map(({ key }) => key);
 }

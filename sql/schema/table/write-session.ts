@@ -36,7 +36,7 @@ export class WriteSession {
   lockedSince: Ts | undefined;
   /** The value of @@time_zone that `zone` stands for, if it is not the session's. */
   zoneName: string | undefined;
-  /** The rows were accepted when they were first written, so a legacy index may hold them even if they are duplicates. */
+  /** The rows were accepted when they were first written, so a suspended key may hold them even if they are duplicates. */
   repeatsHistory = false;
   /** The key of the statement's `TimeZoneMetadataRecord`. */
   #timeZoneMetadataKey: Key | undefined;

@@ -34,7 +34,7 @@ import {
   unknownPartitionMessages,
 } from './maintenance-rows.ts';
 import { optimizeTable } from './optimize-table.ts';
-import { rebuildWarnings } from './outdated-keys.ts';
+import { repairWarnings } from './repair-warnings.ts';
 import { addWarning } from './rows.ts';
 import { checksumTables, checkTable } from './table-checks.ts';
 
@@ -173,5 +173,6 @@ async function maintainTable(
   if (operation !== 'check' || !isStoredTable(session, table))
     return maintenanceText(operation, partitions !== undefined);
   if (options.join() !== 'for upgrade') return checkTable(session, table);
-  return [...rebuildWarnings(storedTable(session, table)), ['status', 'OK']];
+  await session.planner.catalog.outdated.untilMigrated([storedTable(session, table).id], session.locks.patience);
+  return [...repairWarnings(storedTable(session, table)), ['status', 'OK']];
 }

@@ -42,7 +42,7 @@ import {
   storedTable,
   TABLE_ERRORS,
 } from './maintenance-rows.ts';
-import { duplicateWarnings, rebuildWarnings } from './outdated-keys.ts';
+import { duplicateWarnings, repairWarnings } from './repair-warnings.ts';
 import { resultColumn, textColumn } from './rows.ts';
 
 /** TIMESTAMP values are read as they are stored. */
@@ -53,7 +53,7 @@ function createIndexCheckContext(session: Session, reader: Reader): IndexCheckCo
 /**
  * Runs `work` on a snapshot of committed data, which is protected from garbage collection until it finishes. The tables
  * have their definitions of that time, since a schema change may rewrite index entries before this gateway has loaded it.
- * Throws 1049, 1146, 1347.
+ * It waits for the migration of the tables. Throws 1049, 1146, 1347.
  */
 async function withSnapshot<T>(
   session: Session,
@@ -61,6 +61,10 @@ async function withSnapshot<T>(
   work: (host: IndexCheckContext, tables: readonly TableInfo[]) => Promise<T>,
 ): Promise<T> {
   const { planner, server, transaction } = session;
+  if (transaction.mode.past === undefined && planner.catalog.outdated.tables.size > 0) {
+    const ids = names.map((name) => storedTable(session, name).id);
+    await planner.catalog.outdated.untilMigrated(ids, session.locks.patience);
+  }
   const ts = transaction.mode.past?.ts ?? (await server.storage.currentTs());
   const snapshot = server.storage.snapshot(ts);
   const release = snapshot.hold();
@@ -80,6 +84,7 @@ async function withSnapshot<T>(
  * have changed between versions are computed again.
  */
 function checkIndexesOf(session: Session, host: IndexCheckContext, table: TableInfo): Promise<TableCheck> {
+  if (table.oldFormat !== undefined) throw sqlErrors.tableDefChanged();
   const revised = table.columns.filter(
     (column) => usesRevisedFunction(column) && !dependsOnTimeZone(table, column.generated?.text ?? ''),
   );
@@ -108,21 +113,21 @@ export async function checkTable(session: Session, name: TableName): Promise<rea
     ];
   }
   const faulty = check.indexes.filter(({ faults }) => faults.length > 0);
-  if (faulty.length === 0) return checkKeyFormats(session, name);
+  if (faulty.length === 0) return checkRepairs(session, name);
   return [
     ...faulty.map((index): MaintenanceMessage => ['Warning', indexInconsistencyMessage(check, index)]),
     ['error', 'Corrupt'],
   ];
 }
 
-async function checkKeyFormats(session: Session, name: TableName): Promise<readonly MaintenanceMessage[]> {
+async function checkRepairs(session: Session, name: TableName): Promise<readonly MaintenanceMessage[]> {
   const table = storedTable(session, name);
   const database = name.schema?.name ?? session.state.database ?? '';
   const { messages, hasDuplicates } = await duplicateWarnings(session, database, table);
   const outcome: MaintenanceMessage = hasDuplicates
     ? ['error', 'Change or delete the duplicates before the rebuild']
     : ['status', 'OK'];
-  return [...rebuildWarnings(table), ...messages, outcome];
+  return [...repairWarnings(table), ...messages, outcome];
 }
 
 /** Describes an inconsistent index. A wrong entry count uses InnoDB's wording. */

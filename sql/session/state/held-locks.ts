@@ -147,6 +147,8 @@ export class HeldLocks implements ExplicitSessionLocks {
     const { patience } = this;
     const deadlineMs = env.clock.monotonicMs() + patience.timeoutMs;
     const wait = { ...patience, own: this.name, onQueued: () => patience.waitsFor(TABLE_LOCK_STAGE) };
+    const named = lockRequestFor(resolve(planner.schema()), planner.schema());
+    await planner.catalog.outdated.untilMigrated([...(named.read ?? []), ...(named.write ?? [])], patience);
     const request = lockRequestFor(resolve(planner.schema()), planner.schema());
     try {
       const locked = planner.catalog.locks.queue.inTurn(request, wait, () =>

@@ -293,7 +293,7 @@ export class PlanRunner {
     const tables = new Map(ids.filter((id) => id < FIRST_TEMPORARY_ID).map((id) => [id, 'read'] as const));
     if (tables.size === 0) return undefined;
     return chain(this.#session.transaction.transactionForLocking(), (transaction) => {
-      const wait = lockTables(this.#session.planner.catalog.locks.metadataLocks, tables, transaction, run);
+      const wait = lockTables(this.#session.planner.catalog, tables, transaction, run);
       return isPromise(wait) ? wait.then(() => this.#lockReadTables(plan, run)) : undefined;
     });
   }

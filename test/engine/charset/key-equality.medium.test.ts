@@ -12,8 +12,6 @@ import {
   fieldTypes,
   findCharset,
   findCollation,
-  inCurrentKeyFormat,
-  keyVariantRange,
   plainColumn,
   STRING_KEY_FORMAT,
 } from '../../../engine/index.ts';
@@ -23,9 +21,9 @@ import { fc } from '../../support/fast-check.ts';
 const LETTERS = [...'aAäcChHsSßiİıはハばーゝ重庆😀😁\ufffd'];
 const BLANKS = [...'   \u00a0\u2003\u3000\u200b\u0301\0\x01\t\n`~\x7fÿ'];
 
-/** These are all collations of strings, each also in its legacy variant. */
+/** These are all collations of strings, each also in its root order. */
 const COLLATIONS = allCollations()
-  .flatMap((collation) => [collation, collation.stored ?? []].flat())
+  .flatMap((collation) => [collation, collation.root ?? []].flat())
   .filter(({ charset }) => charset !== 'binary');
 
 /** Returns the characters of a single-byte character set that equal a space, or that have no weight. */
@@ -47,11 +45,6 @@ function checkPair(type: FieldType, hashOf: (text: string) => number, left: stri
   for (const descending of [false, true]) {
     const key = encodeKeyPart(left, type, descending);
     assert.equal(key === encodeKeyPart(right, type, descending), order === 0, context);
-    const legacy = encodeKeyPart(left, type, descending, true);
-    if (legacy === key) continue;
-    const range = defined(keyVariantRange(key, { type, descending }), context);
-    assert.ok(range.start <= legacy && legacy < range.end, context);
-    assert.equal(inCurrentKeyFormat(legacy, { type, descending }), key, context);
   }
 }
 

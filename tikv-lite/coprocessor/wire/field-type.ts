@@ -12,7 +12,7 @@ import {
   fieldTypes,
   findCharset,
   findCollation,
-  legacyCollationVariant,
+  rootOrderOf,
   type TypeClass,
   type TypeName,
 } from '../../../engine/index.ts';
@@ -114,7 +114,7 @@ export function fieldTypeToProto(type: FieldType): tipb.FieldType {
 /** Throws AssertionError for a type code that does not exist. */
 export function fieldTypeFromProto(type: tipb.FieldType): FieldType {
   const { tp = 0, flag = 0, flen = -1, decimal = 0, collate = binaryCollation.id, elems } = type;
-  const collation = legacyCollationVariant(findCollation(Math.abs(collate)) ?? defaultCollation);
+  const collation = rootOrderOf(findCollation(Math.abs(collate)) ?? defaultCollation);
   const code = tp === VAR_STRING ? VARCHAR : tp;
   const suffix = collation.id === binaryCollation.id && typeNamesByWireType.has(`${code}b`) ? 'b' : '';
   const name = defined(typeNamesByWireType.get(`${code}${suffix}`), `type code ${tp} is known`);

@@ -30,15 +30,11 @@ export function isCopyInMysql(before: TableInfo, after: TableInfo): boolean {
   );
 }
 
-/** The fields of a partitioning rule that MySQL's definition does not have. */
-const FORMAT_FIELDS: ReadonlySet<string> = new Set(['keyFormat', 'padsStrings']);
-
 /** Describes the partitioning without its ids, which differ in a copy. */
 function partitionNames({ partitioning }: TableInfo): string {
   if (partitioning === undefined) return '';
   const { partitions, ...rules } = partitioning;
-  const described = [rules, partitions.map(({ name, values }) => [name, values])];
-  return JSON.stringify(described, (field, value: unknown) => (FORMAT_FIELDS.has(field) ? undefined : value));
+  return JSON.stringify([rules, partitions.map(({ name, values }) => [name, values])]);
 }
 
 /**

@@ -17,7 +17,10 @@ import { tableCodec } from '../../../schema/table/table-codec.ts';
 
 const PAGE_ROWS = 256;
 
-const TABLES_WITH_LEFTOVERS = new SchemaIndex(tablesOf, ({ partitioning }) => (partitioning?.leftovers ? [0] : []));
+/** The migration of an outdated table leaves its leftovers behind. */
+const TABLES_WITH_LEFTOVERS = new SchemaIndex(tablesOf, ({ partitioning, oldFormat }) =>
+  partitioning?.leftovers && !oldFormat ? [0] : [],
+);
 
 /** Called between transactions. It throws to stop the work. */
 type Pause = () => ValueOrPromise<void>;

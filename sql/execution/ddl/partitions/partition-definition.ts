@@ -15,7 +15,6 @@ import {
   type PartitionRule,
   partitionLeaves,
   SqlError,
-  STRING_KEY_FORMAT,
   sqlErrors,
   type TableInfo,
 } from '../../../../engine/index.ts';
@@ -24,7 +23,11 @@ import type { Expression } from '../../../../parser/index.ts';
 import { expressionText } from '../../../planning/binder/expression-text.ts';
 import { bindRowExpression } from '../../../planning/binder/table-expression.ts';
 import { bindPartitionExpression } from '../../../schema/partition/partition-expression.ts';
-import { isUniqueAcrossPartitions, partitionFunction } from '../../../schema/partition/partition-function.ts';
+import {
+  hasRepeatedValues,
+  isUniqueAcrossPartitions,
+  partitionFunction,
+} from '../../../schema/partition/partition-function.ts';
 import { MAXVALUE, valueText } from '../../../schema/partition/partition-value.ts';
 import { type DdlContext, evaluateConstant } from '../ddl-context.ts';
 import { optionsWithPolicy } from '../placement-options.ts';
@@ -114,22 +117,17 @@ export class PartitionBuilder {
       case 'key': {
         const named = checkPartitionColumns(this.#table, method.columns, 'key');
         const algorithm = method.algorithm === 1 ? { algorithm: 1 as const } : {};
-        const format = this.#context.writesLegacyKeys === true ? {} : { keyFormat: STRING_KEY_FORMAT };
-        return { method: 'key', linear: method.linear, expression: undefined, columns: named, ...algorithm, ...format };
+        return { method: 'key', linear: method.linear, expression: undefined, columns: named, ...algorithm };
       }
       case 'range-columns':
       case 'list-columns': {
         const named = checkPartitionColumns(this.#table, method.columns, 'columns');
         const kind = method.kind === 'range-columns' ? 'range' : 'list';
-        // Every string counts, because its collation may change later.
-        const hasStrings = columns.some(({ name, type }) => named.includes(name) && type.class === 'string');
-        const padsStrings = kind === 'range' && hasStrings;
         return {
           method: kind,
           linear: false,
           expression: undefined,
           columns: named,
-          ...(padsStrings && { padsStrings }),
         };
       }
       case 'system-time':
@@ -260,10 +258,10 @@ function checkValues(table: TableInfo, partitioning: PartitioningInfo): void {
     const isOpen = ({ values }: PartitionInfo): boolean => values.length === 1 && values[0] === MAXVALUE;
     if (partitions.slice(0, -1).some(isOpen)) throw sqlErrors.partitionMaxvalue();
   }
-  const { bounds, listed, hasLegacyKeys } = partitionFunction({ ...table, partitioning }).partitions;
+  const compiled = partitionFunction({ ...table, partitioning });
+  const { bounds } = compiled.partitions;
   if (bounds.some((bound, at) => at > 0 && bound <= (bounds[at - 1] as string))) throw sqlErrors.rangeNotIncreasing();
-  const count = partitions.reduce((sum, { values }) => sum + values.length, 0);
-  if (method === 'list' && (listed.size < count || hasLegacyKeys)) throw sqlErrors.multipleDefConstInListPart();
+  if (hasRepeatedValues(compiled)) throw sqlErrors.multipleDefConstInListPart();
 }
 
 /** Every local unique key must include all partition columns, because uniqueness is checked per partition. */

@@ -16,10 +16,10 @@ import { beginTableCopy, claimTableCopies } from '../../../schema/catalog/unfini
 import { withNewPhysicalIds } from '../../../schema/partition/new-ranges.ts';
 import type { BackupContents, ObjectName } from '../../../statement/backups.ts';
 import type { ProgramInfo } from '../../../statement/program-info.ts';
+import { lockWaitOf } from '../../executor/table-guard.ts';
 import { renamedTable } from '../constraint-names.ts';
 import { checkDatabaseName } from '../database-statements.ts';
 import { changeSchema, type DdlContext, reportAsWarning, requirePrivilege, writableDatabase } from '../ddl-context.ts';
-import { serverLockWaitOf } from '../ddl-locks.ts';
 import { ddlSessionSettings } from '../statement-job.ts';
 import { checkTableName } from '../table-definition.ts';
 import { withDatabaseRenamed } from './moved-definitions.ts';
@@ -119,7 +119,7 @@ export class ObjectRestore {
       .catch((error: unknown) => {
         if (!(error instanceof DryRunRollback)) throw error;
       });
-    const { timeoutMs, checkInterrupted } = serverLockWaitOf(this.#context.statement);
+    const { timeoutMs, checkInterrupted } = lockWaitOf(this.#context.statement);
     await catalog.unfinished.withNewCopies({ timeoutMs, checkInterrupted }, async (owner) => {
       const { items, ids } = await catalog.changeSchema((schema) => {
         const ids: number[] = [];
@@ -142,7 +142,7 @@ export class ObjectRestore {
 
   async #publishRestoredObjects(items: readonly RestoreItem[], ids: readonly number[]): Promise<void> {
     const { catalog, statement } = this.#context;
-    const { warnings } = await catalog.locks.serverLocks.runDdl(serverLockWaitOf(statement), () =>
+    const { warnings } = await catalog.locks.serverLocks.runDdl(lockWaitOf(statement), () =>
       changeSchema(this.#context, async (schema) => {
         await claimTableCopies(schema, ids);
         return this.#addAllToSchema(schema, items);

@@ -1,22 +1,16 @@
-/**
- * The part of CHECK TABLE that reports keys in a format or an order of an earlier version, and the duplicates that
- * prevent their rebuild.
- */
+/** The part of CHECK TABLE that reports what a migration has left to the user, and the duplicates of suspended keys. */
 
 import {
   type ColumnInfo,
   type Datum,
   type FieldType,
-  findCollation,
   type IndexInfo,
   isOrderedIndex,
-  jsonValueCollation,
   SqlError,
   type TableInfo,
   valueFormatterOf,
 } from '../../../engine/index.ts';
-import { parseExpression, quoteIdentifier } from '../../../parser/index.ts';
-import { partitionFunction } from '../../schema/partition/partition-function.ts';
+import { quoteIdentifier } from '../../../parser/index.ts';
 import { mayHaveOutdatedValues } from '../../schema/table/function-revision.ts';
 import { CapturingWriter } from '../state/capture.ts';
 import type { Session } from '../state/session.ts';
@@ -26,35 +20,20 @@ const MAX_NAMED_DUPLICATES = 100;
 /** Errors 1142 and 1143, for a missing privilege on a table or a column. */
 const ACCESS_ERRORS: ReadonlySet<number> = new Set([1142, 1143]);
 
-function hasOutdatedOrder({ type: { collation }, generated, isIndexExpression }: ColumnInfo): boolean {
-  if (findCollation(collation.id)?.stored === collation) return true;
-  // JSON_VALUE had another collation before 0.19.0.
-  const node = isIndexExpression === true ? parseExpression(generated?.text ?? '') : undefined;
-  const returning = node?.kind === 'json-value' ? node.returning : undefined;
-  return returning?.name === 'char' && returning.charset === undefined && collation !== jsonValueCollation;
+/** It reads no rows. */
+export function repairWarnings(table: TableInfo): readonly MaintenanceMessage[] {
+  const alter = `ALTER TABLE ${quoteIdentifier(table.name)}`;
+  const keys = suspendedKeys(table).map(
+    ({ name, suspended }) =>
+      `Index '${name}' was a ${suspended} key until a migration found duplicates. Change or delete them, and run ${alter} FORCE.`,
+  );
+  const partitions = `A migration removed the partitions, which the rows did not fit. Run ${alter} PARTITION BY …, or FORCE to do without.`;
+  const texts = [...keys, ...(table.hasLostPartitions ? [partitions] : []), ...outdatedValueWarnings(table)];
+  return texts.map((text) => ['Warning', text]);
 }
 
-function outdatedIndexes({ columns, indexes }: TableInfo): readonly IndexInfo[] {
-  return indexes.filter(
-    (index) =>
-      index.hasLegacyKeys === true ||
-      (isOrderedIndex(index) && index.columns.some(({ columnOffset }) => hasOutdatedOrder(columns[columnOffset]!))),
-  );
-}
-
-/** Returns a warning for each part of the table that is as an earlier version wrote it. It reads no rows. */
-export function rebuildWarnings(table: TableInfo): readonly MaintenanceMessage[] {
-  const columns = table.columns.filter((column) => column.isIndexExpression !== true && hasOutdatedOrder(column));
-  const isMisplaced = table.partitioning !== undefined && partitionFunction(table).hasLegacyKeys;
-  const rebuilds = [
-    ...outdatedIndexes(table).map(({ name }) => `Index '${name}' has the key format`),
-    ...columns.map(({ name }) => `Column '${name}' has the sort order`),
-    ...(isMisplaced ? ['The partitioning has the key format'] : []),
-  ].map(
-    (subject) =>
-      `${subject} of an earlier version. Table rebuild required: run ALTER TABLE ${quoteIdentifier(table.name)} FORCE.`,
-  );
-  return [...rebuilds, ...outdatedValueWarnings(table)].map((text) => ['Warning', text]);
+function suspendedKeys({ indexes }: TableInfo): readonly IndexInfo[] {
+  return indexes.filter(({ suspended }) => suspended !== undefined);
 }
 
 function outdatedValueWarnings({ columns, indexes }: TableInfo): readonly string[] {
@@ -65,7 +44,7 @@ function outdatedValueWarnings({ columns, indexes }: TableInfo): readonly string
   });
 }
 
-/** Names the rows that are duplicates in an outdated unique index. Only an account that may read them gets their values. */
+/** Names the rows that are duplicates in a suspended key. Only an account that may read them gets their values. */
 export async function duplicateWarnings(
   session: Session,
   database: string,
@@ -73,7 +52,7 @@ export async function duplicateWarnings(
 ): Promise<{ readonly messages: readonly MaintenanceMessage[]; readonly hasDuplicates: boolean }> {
   const texts: string[] = [];
   let hasDuplicates = false;
-  for (const index of outdatedIndexes(table).filter((each) => each.unique && isOrderedIndex(each))) {
+  for (const index of suspendedKeys(table).filter(isOrderedIndex)) {
     try {
       const found = await describeDuplicates(session, database, table, index);
       texts.push(...found);
@@ -92,7 +71,7 @@ async function describeDuplicates(
   table: TableInfo,
   index: IndexInfo,
 ): Promise<readonly string[]> {
-  const primary = table.indexes.find((each) => each.primary && each !== index)?.columns ?? [];
+  const primary = table.indexes.find((each) => each.primary)?.columns ?? [];
   const identifying = primary.map(({ columnOffset }) => table.columns[columnOffset]!);
   const writer = new CapturingWriter();
   const query = duplicatesQuery(database, table, index, identifying);
@@ -106,15 +85,12 @@ async function describeDuplicates(
   return writer.resultRows.length > texts.length ? [...texts, `Index '${index.name}' has more duplicates.`] : texts;
 }
 
-/** Returns a query for the index's values and `others` in the rows that are equal under the current collations. */
+/** Returns a query for the index's values and `others` in the rows that are equal in it. */
 function duplicatesQuery(database: string, table: TableInfo, index: IndexInfo, others: readonly ColumnInfo[]): string {
   const keys = index.columns.map(({ columnOffset, prefixLength }) => {
-    const { name, type, generated, isIndexExpression } = table.columns[columnOffset]!;
+    const { name, generated, isIndexExpression } = table.columns[columnOffset]!;
     const whole = isIndexExpression === true ? `(${generated?.text})` : quoteIdentifier(name);
-    const part = prefixLength < 0 ? whole : `LEFT(${whole}, ${prefixLength})`;
-    return type.class === 'string'
-      ? `CONVERT(${part} USING ${type.charset.name}) COLLATE ${type.collation.name}`
-      : part;
+    return prefixLength < 0 ? whole : `LEFT(${whole}, ${prefixLength})`;
   });
   const values = [...keys, ...others.map(({ name }) => quoteIdentifier(name))];
   const names = values.map((_, i) => `c${i}`).join(', ');

@@ -1,0 +1,7 @@
+CREATE DATABASE padded;
+USE padded;
+CREATE TABLE plain (id INT PRIMARY KEY, s VARCHAR(9) COLLATE utf8mb4_unicode_ci, KEY (s));
+CREATE TABLE ranged (id INT, s VARCHAR(9) COLLATE utf8mb4_unicode_ci PRIMARY KEY)
+  PARTITION BY RANGE COLUMNS (s) (PARTITION low VALUES LESS THAN ('m'), PARTITION high VALUES LESS THAN (MAXVALUE));
+INSERT INTO plain VALUES (1, 'k'), (2, 'm\r'), (3, CONCAT('m', _utf8mb4 x'c2a0'));
+INSERT INTO ranged SELECT * FROM plain;

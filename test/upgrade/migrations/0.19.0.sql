@@ -1,0 +1,10 @@
+USE mixed;
+SET @nbsp = _utf8mb4 x'c2a0';
+ALTER TABLE items ADD KEY by_note (note);
+CREATE TABLE current (name VARCHAR(20) PRIMARY KEY);
+INSERT INTO current VALUES (CONCAT('a', @nbsp));
+UPDATE repaired SET n = n + 10;
+DELETE FROM repaired WHERE n = 12;
+ALTER TABLE repaired FORCE;
+UPDATE kana SET name = 'ハシ' WHERE id = 2;
+ALTER TABLE keyed_later ADD UNIQUE k (name);
