@@ -145,6 +145,18 @@ test('processes with different time zone data are a problem, unless they convert
   ]);
 });
 
+test('an unfinished migration is one problem with the progress of all gateways', () => {
+  const having = (address: string, migration: object): MemberReport =>
+    report('tidb', address, { details: { migration: { tablesLeft: 2, tablesToRepair: [], ...migration } } });
+  const start = 'migration-unfinished: 2 tables of an earlier release are not migrated yet:';
+  assert.deepEqual(messages(ASSESSED, having('a:1', { rowsCopied: 5 }), having('b:1', { rowsCopied: 7 })), [
+    `${start} the running copies have 12 rows.`,
+  ]);
+  assert.deepEqual(messages(ASSESSED, having('a:1', { rowsCopied: 0, errno: 1021 })), [
+    `${start} a copy has failed with error 1021.`,
+  ]);
+});
+
 test('a certificate that a reload has refused is a problem', () => {
   const reports = [0, 1].map((n) => report('binlog', `n:${n}`, { details: { certificateReloadFailed: n } }));
   assert.deepEqual(messages(ASSESSED, ...reports), [

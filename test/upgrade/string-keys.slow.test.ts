@@ -1,4 +1,4 @@
-/** Tests the rebuild of the keys of Shoal 0.18.0 with real processes. See `string-keys.medium.test.ts` for the fixture. */
+/** Tests the migration of the keys of Shoal 0.18.0 with real processes. See `string-keys.medium.test.ts` for the fixture. */
 
 import assert from 'node:assert/strict';
 import { rm } from 'node:fs/promises';
@@ -13,8 +13,6 @@ import { startServer } from '../support/server-process.ts';
 import { eventually, query } from './followers.ts';
 import { connect, FIXTURES, rowsOf } from './stored-contents.ts';
 
-const ROWS = 96_000;
-
 async function contentsOf(connection: Connection, tables: readonly string[]): Promise<unknown> {
   const contents: unknown[] = [];
   for (const table of tables)
@@ -22,10 +20,10 @@ async function contentsOf(connection: Connection, tables: readonly string[]): Pr
   return contents;
 }
 
-test('a rebuild under writes resumes after SIGKILL, and a MySQL replica follows', async (t) => {
+test('a MySQL replica stays equal through the migration', async (t) => {
   const dataDirectory = await unpackDirectory(join(FIXTURES, 'string-keys', 'data'));
   const [sqlPort = 0] = await freePorts(1);
-  let server = await startServer({ dataDirectory, sqlPort });
+  const server = await startServer({ dataDirectory, sqlPort });
   t.after(() => server.kill().then(() => rm(dataDirectory, { recursive: true, maxRetries: 5 })));
   // MySQL cannot hold the duplicates in `twins`.
   const replica = await startMySql([
@@ -42,38 +40,11 @@ test('a rebuild under writes resumes after SIGKILL, and a MySQL replica follows'
   );
   await query(replica.url, 'START REPLICA');
 
-  let connection = await connect(server);
+  const connection = await connect(server);
   await connection.query("INSERT IGNORE INTO places.by_unique VALUES (20, 'paris', 0)");
   await connection.query("DELETE FROM places.by_primary WHERE name = 'oslo'");
-  for (let rows = 3000; rows < ROWS; rows *= 2)
-    await connection.query(
-      `INSERT INTO places.many SELECT CONCAT('m', n + ${rows}, _utf8mb4 x'c2a0'), state, n + ${rows} FROM places.many`,
-    );
-  const rebuild = query(server.url, 'ALTER TABLE places.many FORCE');
-  const killed = assert.rejects(rebuild);
-  let written = 0;
-  for (let isCopying = false; !isCopying; written++) {
-    await connection.query(
-      `UPDATE places.many SET n = -n, name = 'k${2 * written + 1}' WHERE name = 'k${2 * written + 1}'`,
-    );
-    const [job] = await query(server.url, 'ADMIN SHOW DDL JOBS 1');
-    isCopying = job?.['STATE'] === 'running' && Number(job['ROW_COUNT']) > 0;
-    assert.ok(job?.['TABLE_NAME'] !== 'many' || job['STATE'] !== 'synced', 'the rebuild ended before the kill');
-  }
-  await server.kill();
-  await killed;
-  connection.destroy();
-
-  server = await startServer({ dataDirectory, sqlPort });
-  connection = await connect(server);
-  const summary = "SELECT COUNT(*), SUM(n < 0), SUM(state = 'new') FROM places.many";
-  const expected = [[String(ROWS), String(written), String(ROWS / 2)]];
-  assert.deepEqual(await rowsOf(connection, summary), expected);
-  await eventually(async () => assert.equal((await rowsOf(connection, 'CHECK TABLE places.many')).length, 1));
-  assert.deepEqual(await rowsOf(connection, summary), expected);
-
+  await connection.query("UPDATE places.many SET n = -n, name = 'k1' WHERE name = 'k1'");
   const tables = (await rowsOf(connection, 'SHOW TABLES FROM places')).map(String);
-  for (const table of tables) await connection.query(`ALTER TABLE places.${table} FORCE`);
   await connection.query("UPDATE places.by_hash SET n = 0 WHERE name = 'paris'");
   await connection.query("DELETE FROM places.parent WHERE name = 'zug'");
   await connection.query("INSERT INTO places.words (id, ja) VALUES (4, 'ばし')");
@@ -92,7 +63,7 @@ test('a rebuild under writes resumes after SIGKILL, and a MySQL replica follows'
   await Promise.all([follower.end(), connection.end()]);
 });
 
-test('a backup of 0.18.0 and its binlog are restored with their keys and their duplicates', async (t) => {
+test('a backup of 0.18.0 and its binlog are restored with their duplicates, and migrated', async (t) => {
   const directory = await unpackDirectory(join(FIXTURES, 'string-keys', 'backup'));
   const server = await startServer();
   t.after(() => server.stop().then(() => rm(directory, { recursive: true })));
@@ -105,9 +76,8 @@ test('a backup of 0.18.0 and its binlog are restored with their keys and their d
   assert.equal(await valuesOf("SELECT id FROM twins.tags WHERE name = 'rome' ORDER BY id"), '3,4');
   assert.equal(await valuesOf("SELECT COUNT(*) FROM twins.late WHERE name = 'a'"), '2');
   for (const table of ['places.by_primary', 'places.by_global', 'places.hashed']) {
-    assert.match(await valuesOf(`CHECK TABLE ${table}`), /rebuild required/);
     assert.equal(await valuesOf(`SELECT id FROM ${table} WHERE name = 'paris'`), '1');
-    await connection.query(`ALTER TABLE ${table} FORCE`);
+    assert.equal(await valuesOf(`CHECK TABLE ${table}`), `${table},check,status,OK`);
     assert.equal(await valuesOf(`SELECT id FROM ${table} WHERE name = 'paris'`), '1');
   }
   await connection.query('BACKUP DATABASE places TO ?', [`local://${directory}`]);
