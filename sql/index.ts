@@ -199,7 +199,7 @@ export { renewServerUuid, serverUuid } from './session/replication/server-uuid.t
 export { CapturingWriter } from './session/state/capture.ts';
 export { clusterLockReports } from './session/state/cluster-transactions.ts';
 export type { ClientTls, ServerContext } from './session/state/server-context.ts';
-export { serverVersion, versionIdOf, writesLegacyKeys } from './session/variables/announced-version.ts';
+export { serverVersion, versionIdOf } from './session/variables/announced-version.ts';
 export { localeNumber } from './session/variables/locales.ts';
 export { parseSqlMode, sqlModeFromNumber, sqlModeNumber } from './session/variables/sql-mode.ts';
 export { requireVariable } from './session/variables/variable-definition.ts';

@@ -8,7 +8,7 @@ import {
   encodeBinlogRecord,
   hasRetiredEventFormat,
 } from '../schema/catalog/binlog-records.ts';
-import { serverVersion, writesLegacyKeys } from '../session/variables/announced-version.ts';
+import { serverVersion, versionIdOf } from '../session/variables/announced-version.ts';
 import type { RecordMigrationContext } from './migration.ts';
 
 /**
@@ -16,15 +16,16 @@ import type { RecordMigrationContext } from './migration.ts';
  * call. Returns whether it has changed the log's settings. The files of a retired format end before this commit, which
  * each binlog node sees to (`binlog/format-change.ts`).
  *
- * A log that an earlier release began also names this release from its next file on. Until then, replicas and restores
- * give the log's new tables legacy keys.
+ * A log that a release before 0.19.0 began also names this release from its next file on. Otherwise, 0.19.0 would give
+ * the tables that it creates from this log string keys of format 1.
  */
 export async function adoptNewestFormat({ storage, featureVersion }: RecordMigrationContext): Promise<boolean> {
   const hasChanged = await inTransaction(storage, async (transaction) => {
     const record = await transaction.get(binlogSettingsKey);
     if (record === undefined) return false;
     const settings = decodeBinlogSettings(record);
-    const renames = writesLegacyKeys(settings.serverVersion);
+    const release = settings.serverVersion.split('-Shoal-')[1];
+    const renames = release !== undefined && versionIdOf(release) < versionIdOf('0.19.0');
     const eventFormat = Math.max(settings.eventFormat ?? 1, eventFormatAt(featureVersion));
     if (eventFormat === settings.eventFormat && !renames) return false;
     const renamed = renames && { serverVersion: serverVersion(version, '8.0') };

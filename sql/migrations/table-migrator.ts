@@ -84,8 +84,10 @@ export class TableMigrator implements TableMigrations {
   }
 
   start(): void {
-    this.#catalog.listeners.add(({ added }) => {
-      if (added.some(({ info }) => info.oldFormat !== undefined && info.job === undefined)) this.#wake();
+    this.#catalog.listeners.add(({ added, removed }) => {
+      // A failed copy also changes the definition, and must not make the gateways retry at once.
+      const isNew = ({ id }: TableInfo): boolean => !removed.some(({ info }) => info.id === id);
+      if (added.some(({ info }) => info.oldFormat !== undefined && isNew(info))) this.#wake();
     });
     if (this.#catalog.outdated.tables.size > 0) this.#wake();
   }
@@ -149,10 +151,11 @@ export class TableMigrator implements TableMigrations {
       intervalMs: PROGRESS_LOG_MS,
       round: async () => {
         const { tablesLeft, rowsCopied } = this.status;
-        this.#logger?.info({ tablesLeft, rowsCopied }, 'still migrating tables of an earlier release');
+        this.#logger?.warn({ tablesLeft, rowsCopied }, 'still migrating tables of an earlier release');
       },
     });
-    this.#logger?.info({ tables: tables.size }, 'migrating tables of an earlier release; writes to them wait');
+    // The default log level shows only warnings.
+    this.#logger?.warn({ tables: tables.size }, 'migrating tables of an earlier release; writes to them wait');
     progress.start();
     // The iterator of a Map also visits the entries that are added later.
     for (const id of tables.keys()) {
@@ -162,7 +165,7 @@ export class TableMigrator implements TableMigrations {
       await this.migrate(id).catch(reportIfBug);
     }
     progress.close();
-    if (tables.size === 0) this.#logger?.info('all tables are migrated');
+    if (tables.size === 0) this.#logger?.warn('all tables are migrated');
   }
 
   async #migrateInTurn(tableId: number, withDuplicates?: IndexId): Promise<void> {

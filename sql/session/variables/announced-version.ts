@@ -77,12 +77,3 @@ export function versionIdOf(version: string): number {
   const [major = 0, minor = 0, patch = 0] = version.split(/\D/, 3).map(Number);
   return major * 10_000 + minor * 100 + patch;
 }
-
-/** The first release with the feature `collation-keys`. */
-const COLLATION_KEYS_VERSION_ID = versionIdOf('0.19.0');
-
-/** Returns whether a result of `serverVersion` names a release of Shoal that writes only legacy keys. */
-export function writesLegacyKeys(announced: string): boolean {
-  const shoalVersion = announced.split('-Shoal-')[1];
-  return shoalVersion !== undefined && versionIdOf(shoalVersion) < COLLATION_KEYS_VERSION_ID;
-}
