@@ -4,7 +4,6 @@ export type { AdminOperator, AdminRequest, RuleChangeRequest } from './client/ad
 export type {
   AdminResponse,
   HexKeyRange,
-  HotRegionResponse,
   PdAdmin,
   PlacementState,
   RegionResponse,

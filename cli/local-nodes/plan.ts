@@ -26,7 +26,7 @@ export interface LocalNodePlan {
 
 /**
  * Returns where a server without a node record may have served its binlog: in a separate process up to release 0.15, and
- * on the first node during a held upgrade. `firstPdAddress` tells the ports that it began with.
+ * on the first node during a held upgrade from it. `firstPdAddress` tells the ports that it began with.
  */
 export function unrecordedBinlogAddresses({ server }: Config, firstPdAddress: string): readonly string[] {
   const bases = [server['sql-port'], parseAddress(firstPdAddress).port - PORT_RANGES.pd.offset];

@@ -67,7 +67,7 @@ interface OwnStore extends StoreComponent {
   readonly server: RoleServer;
 }
 
-/** Local nodes without a cluster need no record, and have none while an upgrade is held. */
+/** Local nodes without a cluster need no record, and an earlier release may have left none. */
 function isOwnCluster({ kind, topology }: Layout): boolean {
   return kind === 'local-nodes' && !topology.isInCluster;
 }

@@ -1,7 +1,7 @@
 /** The second entry point of `pd`: the gRPC server and client, and the replicated PD. */
 
 export { copyOutOfFrame, messageFromProto, messageToProto } from '../replica/eraft-message.ts';
-export { type FormerCluster, formerCluster } from '../replica/former-cluster.ts';
+export { formerCluster } from '../replica/former-cluster.ts';
 export { type Member, newMemberId, parseInitialCluster } from '../replica/member.ts';
 export { movedMembers, readMemberMoves, writeMemberMoves } from '../replica/member-moves.ts';
 export { verifyMemberDirectory } from '../replica/open-member.ts';
