@@ -41,6 +41,8 @@ const SERVER_FILES = new Map([
   [join(root, 'sql', 'offload', 'offload.ts'), 'QueryOffloader'],
   [join(root, 'sql', 'columnar', 'columnar-router.ts'), 'ColumnarRouter'],
   [join(root, 'sql', 'columnar', 'nodes', 'columnar-nodes.ts'), 'ColumnarNodes'],
+  // The library has no backup service, which `requireBackups` reports first.
+  [join(root, 'sql', 'session', 'commands', 'backup.ts'), 'runBackup showBackups'],
   // A replication channel reaches these only once it is connected.
   [join(root, 'sql', 'session', 'replication', 'source', 'source-login.ts'), 'logIn'],
   [join(root, 'sql', 'session', 'replication', 'source', 'source-defaults.ts'), 'readSourceDefaults'],

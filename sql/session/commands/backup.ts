@@ -38,11 +38,6 @@ const MAX_DURATION_MS = 36_500 * DAY_MS;
 /** TiDB options that are ignored, because their effect is either the default or harmless to omit. */
 const IGNORED_OPTIONS: ReadonlySet<string> = new Set(['checksum', 'send_credentials_to_tikv', 'ignore_stats']);
 
-function requireBackups({ server }: SessionWith<'backups'>, what: string): Backups {
-  if (server.backups === undefined) throw sqlErrors.notSupportedYet(`${what} on this server`);
-  return server.backups;
-}
-
 /** Without SUPER, a directory must be inside the one that secure_file_priv names, if it names one. Throws 1290. */
 async function checkDirectory({ access, server: { files } }: SessionWith<'files'>, target: string): Promise<void> {
   if (files === undefined || /^s3:\/\//i.test(target) || access.hasGlobalPrivilege('SUPER')) return;
@@ -186,10 +181,10 @@ async function backupOptions(
 
 export async function runBackup(
   session: BackupSession,
+  backups: Backups,
   statement: BackupStatement,
 ): Promise<CommandResult | undefined> {
   const { action, target } = statement;
-  const backups = requireBackups(session, action === 'restore' ? 'RESTORE' : 'BACKUP');
   // A backup that cannot start is a failed one, which nobody would notice if a script runs it.
   const recordFailure = async (error: unknown): Promise<never> => {
     await backups.recordFailure({ target, connectionId: session.process.connectionId }, messageOf(error));
@@ -423,11 +418,11 @@ function logStatusSelectList(status: Partial<LogBackupStatus>, skewMs: number): 
 
 /** `where` is the SQL text of the WHERE clause that filters the result. */
 export async function showBackups(
-  session: SessionWith<'backups' | 'clockHistory'>,
+  session: SessionWith<'clockHistory'>,
+  backups: Backups,
   kind: 'backups' | 'restores' | 'backup logs status',
   where: string,
 ): Promise<CommandResult> {
-  const backups = requireBackups(session, `SHOW ${kind.toUpperCase()}`);
   let rows: readonly string[];
   if (kind === 'backup logs status') {
     const status = await withSqlError(() => backups.logStatus(), sqlErrors.backupFailed);

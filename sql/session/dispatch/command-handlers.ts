@@ -21,6 +21,7 @@ import { MAINTENANCE_COMMANDS } from '../commands/maintenance.ts';
 import { runCall } from '../commands/programs/call-procedure.ts';
 import { runOutsideProgram } from '../commands/programs/standalone-diagnostics.ts';
 import { controlReplica } from '../commands/replica.ts';
+import { requireBackups } from '../commands/require-backups.ts';
 import { RESOURCE_GROUP_COMMANDS } from '../commands/resource-groups.ts';
 import { runSet } from '../commands/set.ts';
 import { runSetConfig } from '../commands/set-config.ts';
@@ -28,7 +29,7 @@ import { runDescribe, runShow } from '../commands/show/show.ts';
 import { runSplit } from '../commands/split.ts';
 import { TRANSACTION_COMMANDS } from '../commands/transactions.ts';
 import { runXa } from '../commands/xa.ts';
-import type { FullSession, ResultDestination, Session } from '../state/session.ts';
+import type { FullSession, ResultDestination, Session, SessionWith } from '../state/session.ts';
 
 function notSupported(_session: Session, { kind }: Statement): never {
   throw sqlErrors.notSupportedYet(kind.toUpperCase());
@@ -55,7 +56,9 @@ const HANDLERS: Required<Commands<FullSession>> = {
   handler: runHandler,
   replication: handlerOf(controlReplica),
   'purge-binary-logs': handlerOf(purgeBinaryLogs),
-  backup: handlerOf(runBackup),
+  backup: handlerOf((session: SessionWith<'backups' | 'files' | 'offload'>, statement) =>
+    runBackup(session, requireBackups(session, statement.action === 'restore' ? 'RESTORE' : 'BACKUP'), statement),
+  ),
   admin: handlerOf(runAdmin),
   split: handlerOf(runSplit),
   'set-config': handlerOf(runSetConfig),

@@ -19,6 +19,7 @@ import type { ResultDestination, Session, SessionWith } from '../../state/sessio
 import { showBackups } from '../backup.ts';
 import { showBindings } from '../bindings.ts';
 import type { CommandResult } from '../command.ts';
+import { requireBackups } from '../require-backups.ts';
 import { dumpsSystemDatabase } from './dumped-grant-tables.ts';
 import { sendBinlogEvents, showBinlogFiles, showBinlogStatus, showReplicas } from './show-binary-logs.ts';
 import { showCreate } from './show-create.ts';
@@ -64,7 +65,12 @@ export function runShow(session: ShowSession, statement: ShowStatement, source: 
     case 'backups':
     case 'restores':
     case 'backup logs status':
-      return showBackups(session, what.kind, whereOn('Destination'));
+      return showBackups(
+        session,
+        requireBackups(session, `SHOW ${what.kind.toUpperCase()}`),
+        what.kind,
+        whereOn('Destination'),
+      );
     case 'master status':
       return showBinlogStatus(session);
     case 'binary logs':
