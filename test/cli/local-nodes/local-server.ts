@@ -33,11 +33,20 @@ export class LocalServer {
     return server;
   }
 
-  async restart(...flags: readonly string[]): Promise<RoleProcess> {
+  restart(...flags: readonly string[]): Promise<RoleProcess> {
+    return this.#restart(flags, { capturesErrors: false });
+  }
+
+  /** Like `restart`, for flags that must be refused. The rejection has the server's message. */
+  tryRestart(...flags: readonly string[]): Promise<RoleProcess> {
+    return this.#restart(flags, { capturesErrors: true });
+  }
+
+  async #restart(flags: readonly string[], { capturesErrors }: { capturesErrors: boolean }): Promise<RoleProcess> {
     await this.stop();
     const place = ['--data-dir', this.directory, '--sql-port', String(this.port), '--status-port', '0'];
     const environment = { SHOAL_PROXY_PROTOCOL_FALLBACKABLE: 'true' };
-    this.#process = await startRole('start', [...place, ...flags], { environment, isSecure: true });
+    this.#process = await startRole('start', [...place, ...flags], { environment, isSecure: true, capturesErrors });
     return this.#process;
   }
 

@@ -91,7 +91,7 @@ test('a single server restarted with --cores serves every kind of client on all 
 test('a directory of --stores from 0.15.0 keeps its data, ports and binlog, but its upgrade cannot be held', async (context) => {
   const server = await LocalServer.create(context, PORT, await unpackDirectory(FIXTURE));
   const before = await digestOf(server.directory);
-  await assert.rejects(server.restart('--stores', '2', '--gateways', '2', '--hold-upgrade'), /can be held only/);
+  await assert.rejects(server.tryRestart('--stores', '2', '--gateways', '2', '--hold-upgrade'), /can be held only/);
   assert.deepEqual(await digestOf(server.directory), before);
   const { roles } = await server.restart('--stores', '2', '--gateways', '2');
   assert.deepEqual([...roles.keys()], ['pd', 'store', 'binlog', 'sql']);
