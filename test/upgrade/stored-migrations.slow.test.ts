@@ -9,7 +9,7 @@ import { createInterface } from 'node:readline';
 import { type TestContext, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { SeededRandom } from '../../base/index.ts';
-import type { Status } from '../../dashboard/reports/api.ts';
+import { DashboardClient } from '../cli/dashboard/dashboard-client.ts';
 import { unpackDirectory } from '../support/packed-directory.ts';
 import { type ServerProcess, startServer } from '../support/server-process.ts';
 import { eventually } from './followers.ts';
@@ -46,13 +46,9 @@ async function startAfterKills(t: TestContext, fixture: string, maxDelayMs: numb
   while (kills < MAX_KILLS && !(await killWhileMigrating(dataDirectory, kills && random.below(maxDelayMs)))) kills++;
   t.diagnostic(`seed ${seed}: ${kills} kills during the migration`);
   assert.ok(kills > 0);
-  const server = await startServer({ dataDirectory });
+  const server = await startServer({ dataDirectory, environment: { SHOAL_HTTP_TRUSTED_PROXIES: '127.0.0.1' } });
   t.after(() => server.kill().then(() => rm(dataDirectory, { recursive: true, maxRetries: 5 })));
   return server;
-}
-
-async function get<T>({ statusPort }: ServerProcess, route: string): Promise<T> {
-  return (await (await fetch(`http://127.0.0.1:${statusPort}${route}`)).json()) as T;
 }
 
 test('the migration of a directory of 0.1.0 survives SIGKILL', async (t) => {
@@ -68,13 +64,15 @@ test('the migration of a directory of 0.19.0 survives SIGKILL, and health names 
   const connection = await connect(server);
   await connection.query('ADMIN CHECK TABLE large.names, large.twins, large.links');
   await eventually(async () => {
-    const { migration } = await get<{ migration: unknown }>(server, '/status');
+    const response = await fetch(`http://127.0.0.1:${server.statusPort}/status`);
+    const { migration } = (await response.json()) as { migration: unknown };
     assert.deepEqual(migration, { tablesLeft: 0, rowsCopied: 0, tablesToRepair: 5 });
   });
   for (const database of ['large', 'mixed'])
     assert.deepEqual(await checksumsOf(connection, database), CHECKSUMS[`${database}-0.19.0`]);
   assert.deepEqual(await rowsOf(connection, "SELECT n FROM large.names WHERE name = 'k11999'"), [['11999']]);
-  const { state, problems } = await get<Status>(server, '/api/status');
+  const dashboard = await DashboardClient.open(server.statusPort);
+  const { state, problems } = await dashboard.view('status');
   assert.equal(state, 'degraded');
   assert.deepEqual(problems.map((text) => text.replace('Since its migration, the table ', '')).sort(), [
     'large.twins has duplicates in its key former_primary.',
@@ -83,5 +81,11 @@ test('the migration of a directory of 0.19.0 survives SIGKILL, and health names 
     'mixed.kana has duplicates in its key k.',
     'mixed.keyed_later has duplicates in its key k.',
   ]);
+  await connection.query("CREATE USER watcher IDENTIFIED BY 'w'");
+  await connection.query('GRANT PROCESS ON *.* TO watcher');
+  const remote = { authorization: `Basic ${btoa('watcher:w')}`, 'x-forwarded-for': '10.1.1.1' };
+  const watched = await (await DashboardClient.open(server.statusPort, remote)).view('status');
+  assert.deepEqual(watched.problems, ['A table that this account cannot see needs a repair.']);
+  assert.doesNotMatch(JSON.stringify(watched), /twins|mixed/);
   await connection.end();
 });

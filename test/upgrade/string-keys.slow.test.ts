@@ -11,7 +11,7 @@ import { startMySql } from '../support/mysql-server.ts';
 import { unpackDirectory } from '../support/packed-directory.ts';
 import { startServer } from '../support/server-process.ts';
 import { eventually, query } from './followers.ts';
-import { connect, FIXTURES, rowsOf } from './stored-contents.ts';
+import { checksumsOf, connect, FIXTURES, rowsOf } from './stored-contents.ts';
 
 async function contentsOf(connection: Connection, tables: readonly string[]): Promise<unknown> {
   const contents: unknown[] = [];
@@ -85,4 +85,38 @@ test('a backup of 0.18.0 and its binlog are restored with their duplicates, and 
   assert.equal(await valuesOf('CHECK TABLE again.hashed'), 'again.hashed,check,status,OK');
   assert.equal(await valuesOf("SELECT id FROM again.by_unique WHERE name = 'paris'"), '1');
   await connection.end();
+});
+
+test('a Shoal replica takes the duplicates in a binlog of 0.18.0, and follows their repair', async (t) => {
+  const dataDirectory = await unpackDirectory(join(FIXTURES, 'string-keys', 'data'));
+  const source = await startServer({ dataDirectory });
+  t.after(() => source.kill().then(() => rm(dataDirectory, { recursive: true, maxRetries: 5 })));
+  const replica = await startServer();
+  t.after(() => replica.stop());
+  const [connection, follower] = await Promise.all([connect(source), connect(replica)]);
+  await follower.query(
+    `CHANGE REPLICATION SOURCE TO SOURCE_HOST = '127.0.0.1', SOURCE_PORT = ${source.sqlPort}, SOURCE_USER = 'root',
+      SOURCE_AUTO_POSITION = 1, GET_SOURCE_PUBLIC_KEY = 1`,
+  );
+  await follower.query('START REPLICA');
+  const stateOf = async (server: Connection): Promise<unknown> => [
+    await checksumsOf(server, 'twins'),
+    await rowsOf(
+      server,
+      "SELECT table_name, index_name, non_unique FROM information_schema.statistics WHERE table_schema = 'twins' ORDER BY 1, 2",
+    ),
+  ];
+  const untilEqual = (): Promise<void> =>
+    eventually(async () => {
+      const [status] = await query(replica.url, 'SHOW REPLICA STATUS');
+      assert.deepEqual([status?.['Last_IO_Error'], status?.['Last_SQL_Error']], ['', '']);
+      assert.deepEqual(await stateOf(follower), await stateOf(connection));
+    });
+  await untilEqual();
+  await connection.query('UPDATE twins.codes SET n = n + 10');
+  await connection.query('DELETE FROM twins.codes WHERE n = 12');
+  await connection.query('DELETE FROM twins.kana WHERE id = 2');
+  for (const table of ['codes', 'kana']) await connection.query(`ALTER TABLE twins.${table} FORCE`);
+  await untilEqual();
+  await Promise.all([follower.end(), connection.end()]);
 });
