@@ -3,6 +3,7 @@
  * comments. Syntax that MySQL 8.0 does not have (TiDB's and MariaDB's extensions) is taken out by default.
  */
 
+import { groupBy } from '../base/index.ts';
 import { binaryToText, sqlErrors } from '../engine/index.ts';
 import { type Clause, type ClauseKey, isInTidbComment } from './definition-parser.ts';
 import { tokenize } from './lexer.ts';
@@ -18,7 +19,7 @@ export class DdlTextEditor {
   /** The first piece of syntax at which MySQL 8.0 would stop with a syntax error, if there is any. */
   readonly firstExtension: string | undefined;
   readonly #tokens: TokenList;
-  readonly #clauses: Clause[] = [];
+  readonly #clauses: ReadonlyMap<ClauseKey, readonly Clause[]>;
   /** Indexes of the tokens that are left out. */
   readonly #omittedTokens = new Set<number>();
   /** Text to write after a token, by the token's index. */
@@ -28,8 +29,10 @@ export class DdlTextEditor {
   constructor(text: string, mode: ParserMode, { keepsExtensions = false } = {}) {
     this.#tokens = tokenize(sourceOf(text), 0, mode);
     const parser = new StatementParser(this.#tokens, mode, undefined);
-    parser.recordClauses(this.#clauses);
+    const clauses: Clause[] = [];
+    parser.recordClauses(clauses);
     this.statement = parser.wholeStatement();
+    this.#clauses = groupBy(clauses, ({ key }) => key);
     const { source, starts, ends } = this.#tokens;
     const first = this.#find('extension').find(({ from }) => !isInTidbComment(source, starts[from] ?? 0));
     this.firstExtension = first && sourceText(this.#tokens, starts[first.from] ?? 0, ends[first.to - 1] ?? 0);
@@ -119,10 +122,11 @@ export class DdlTextEditor {
   toString(): string {
     const { source, starts, ends } = this.#tokens;
     this.#omitDanglingSyntax();
-    let text = '';
+    const parts: string[] = [];
     let from = 0;
     const write = (part: string): void => {
-      text += text.endsWith(' ') ? part.replace(/^ +/, '') : part;
+      const kept = parts.at(-1)?.endsWith(' ') === true ? part.replace(/^ +/, '') : part;
+      if (kept !== '') parts.push(kept);
     };
     for (const [i, end] of ends.entries()) {
       if (!this.#omittedTokens.has(i) && !this.#insertedTextByToken.has(i)) continue;
@@ -131,11 +135,11 @@ export class DdlTextEditor {
       from = end;
     }
     write(source.slice(from));
-    return binaryToText(text).trim();
+    return binaryToText(parts.join('')).trim();
   }
 
   #find(key: ClauseKey): readonly Clause[] {
-    return this.#clauses.filter((clause) => clause.key === key);
+    return this.#clauses.get(key) ?? [];
   }
 
   /** Omits the commas that no longer separate anything, and `ADD [COLUMN] ( )`. */

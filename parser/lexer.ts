@@ -109,16 +109,17 @@ export function tokenizeWithLazyRows(
 
 const BYTES_PER_STEP = 1 << 14;
 
-/** Like `tokenizeWithLazyRows`, for a long text. */
+/** For a long text: like `tokenize` if it `acceptsParameters`, and otherwise like `tokenizeWithLazyRows`. */
 export function* tokenizeInSteps(
   source: string,
   from: number,
   mode: ParserMode,
+  acceptsParameters: boolean,
   maxMemoryBytes?: number,
 ): Steps<TokenList> {
   const tokens = newTokens(source, maxMemoryBytes);
-  const lexer = new Lexer(tokens, from, mode, false);
-  lexer.isBeforeRows = true;
+  const lexer = new Lexer(tokens, from, mode, acceptsParameters);
+  lexer.isBeforeRows = !acceptsParameters;
   while (!lexer.advance(BYTES_PER_STEP)) yield;
   return tokens;
 }

@@ -80,12 +80,19 @@ export class StatementText {
     return parseSource(this.#source, from, options);
   }
 
-  /** Like `next` with `passesPlainRows`, for a long text. */
+  /** Like `next`, for a long text. It accepts parameters unless it `passesPlainRows`. */
   *nextInSteps(from: number, options: ParseOptions): Steps<ParsedStatement> {
     const mode = options.sqlMode ?? DEFAULT_PARSER_MODE;
-    const tokens = yield* tokenizeInSteps(this.#source, from, mode, options.maxMemoryBytes);
+    const tokens = yield* tokenizeInSteps(
+      this.#source,
+      from,
+      mode,
+      options.passesPlainRows !== true,
+      options.maxMemoryBytes,
+    );
     const parser = new StatementParser(tokens, mode, undefined);
     yield* parser.parseListsAhead();
+    yield;
     return parseTokens(parser, tokens, from);
   }
 

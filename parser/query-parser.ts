@@ -34,7 +34,13 @@ import type {
 import { ExpressionParser } from './expression-parser.ts';
 import { parseHints } from './hint-text.ts';
 import { JOINS_PER_LEVEL, MAX_JOINED_TABLES, MAX_SET_OPERATIONS, UNION_GROUP_SIZE } from './limits.ts';
-import { concatenateGroupingSets, crossProductOfSets, cubeSets, rollupSets } from './query/grouping-sets.ts';
+import {
+  checkGroupingSetCount,
+  concatenateGroupingSets,
+  crossProductOfSets,
+  cubeSets,
+  rollupSets,
+} from './query/grouping-sets.ts';
 import { JoinChain, type JoinOperator, joinOf } from './query/join-chain.ts';
 import { isSameUnion } from './query/unions.ts';
 import { nameOfAlias, resultColumnName } from './result-name.ts';
@@ -287,7 +293,9 @@ export class QueryParser extends ExpressionParser {
     });
     if (isPlain) {
       if (this.acceptAll('WITH', 'CUBE')) return { items, rollup: false, sets: cubeSets(elements.flat()) };
-      return { items, rollup: this.acceptAll('WITH', 'ROLLUP') };
+      const rollup = this.acceptAll('WITH', 'ROLLUP');
+      if (rollup) checkGroupingSetCount(items.length + 1);
+      return { items, rollup };
     }
     const sets = crossProductOfSets(elements);
     const isRollup = elements.length === 1 && this.peekIs(first - this.index, 'ROLLUP');

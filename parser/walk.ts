@@ -7,18 +7,21 @@ export interface TreeNode {
   readonly kind?: unknown;
 }
 
-/** Yields each node before its children, which are skipped if `enters` returns false. The depth is not limited. */
-export function* treeNodes(root: unknown, enters?: (node: TreeNode) => boolean): Generator<TreeNode, void> {
+/** Lists each node before its children, which are skipped if `enters` returns false. The depth is not limited. */
+export function treeNodes(root: unknown, enters?: (node: TreeNode) => boolean): TreeNode[] {
+  const nodes: TreeNode[] = [];
   const pending = [root];
   while (pending.length > 0) {
     const node = pending.pop();
     if (typeof node !== 'object' || node === null || ArrayBuffer.isView(node)) continue;
     if (!Array.isArray(node)) {
-      yield node;
+      nodes.push(node);
       if (enters?.(node) === false) continue;
     }
-    for (const child of Object.values(node).reverse()) if (typeof child === 'object') pending.push(child);
+    const children = Array.isArray(node) ? node : Object.values(node);
+    for (let at = children.length - 1; at >= 0; at--) if (typeof children[at] === 'object') pending.push(children[at]);
   }
+  return nodes;
 }
 
 type ExpressionOrTableNode = Expression | BaseTable;

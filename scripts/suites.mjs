@@ -115,6 +115,7 @@ export const CI = [
   script('replica', 1.5, 'test:ecosystem replica --seed 1'),
   { name: 'sources-short', minutes: 1.5, ...ecosystem('sources', '--source', 'mysql8', '--only', '^(?!kill -9)') },
   script('migrate-random', 1, 'test:ecosystem migrate-random --rounds 1 --seed 8'),
+  script('scaling-short', 1.5, 'test:scaling --short'),
   script('ageing', 2, 'test:ageing --periods 12'),
   // This seed restores during a GC round, crashes, restores into the same server, and grows into nodes.
   script('backup-life', 2, 'test:backup-life --seed 683 --steps 12 --restores 6'),
@@ -244,6 +245,7 @@ export function tikvSuites(isShort) {
 
 export const SOAK = [
   files('properties', 5, [], { alone: true, env: { SEED: String(randomInt(1, 1e6)) } }),
+  script('scaling', 15, 'test:scaling', ALONE),
   timed('engine-model', 10, 'test:engine'),
   timed('sim-nodes', 20, 'sim --scenario nodes', ALONE),
   timed('chaos-nodes-partial', 20, 'test:chaos --nodes --partial', ALONE),

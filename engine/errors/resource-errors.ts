@@ -14,7 +14,8 @@ export const resourceErrors = {
       1041,
       "Out of memory; check if mysqld or some other process uses all available memory; if not, you may have to use 'ulimit' to allow mysqld to use more memory or you can add more swap space",
     ),
-  tooManySavepoints: (limit: number) => error(1041, `Too many savepoints; a transaction can have at most ${limit}`),
+  /** MySQL has no such limits, and would run out of memory. */
+  tooMany: (what: string, limit: number) => error(1041, `Too many ${what}; the limit is ${limit}`),
   tooManyConcurrentTrxs: () => error(1637, 'Too many active concurrent transactions'),
   resourceGroupExists: (name: string) => error(3650, `Resource Group '${name}' exists`),
   resourceGroupNotExists: (name: string) => error(3651, `Resource Group '${name}' does not exist.`),

@@ -15,7 +15,7 @@ import {
 import type { EvaluationContext } from './evaluation-context.ts';
 import type { CallExpression, Expression } from './expression.ts';
 import { compileOrAsHashLookup } from './keyed-or.ts';
-import { withTimeReports, withLengthCheck } from './long-calls.ts';
+import { withLengthReports } from './long-calls.ts';
 import { compileLongInList } from './long-in.ts';
 import { compileOrAsIntervalSearch } from './ranged-or.ts';
 import { findFunction, functionTraits } from './registry.ts';
@@ -60,8 +60,10 @@ function compileNode(expression: Expression): CompiledNode {
       const long = compileLong?.(expression, compileNode);
       if (long !== undefined) return long;
       const definition = defined(findFunction(expression.name), `function ${expression.name} is not registered`);
-      const args = expression.args.map((arg, i) => withLengthCheck(expression, withMemoryCheck(expression.name, i, compileNode(arg))));
-      return withCopiedSubstring(expression, withTimeReports(expression, definition.compile(expression, args)));
+      const args = expression.args.map((arg, i) =>
+        withLengthReports(expression, withMemoryCheck(expression.name, i, compileNode(arg))),
+      );
+      return withCopiedSubstring(expression, definition.compile(expression, args));
     }
     default:
       return assertNever(expression);

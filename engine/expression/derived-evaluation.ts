@@ -136,12 +136,8 @@ class OverridingEvaluationContext implements EvaluationContext {
     return this.#base.yieldIfDue?.();
   }
 
-  beforeCallOnHugeValue(): void {
-    this.#base.beforeCallOnHugeValue?.();
-  }
-
-  afterCallOnLongValues(startMicros: number): void {
-    this.#base.afterCallOnLongValues?.(startMicros);
+  beforeCallOnLongValue(work: number): void {
+    this.#base.beforeCallOnLongValue?.(work);
   }
 
   beforeLongCall(step?: ResumableCallStep): void {

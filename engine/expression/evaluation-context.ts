@@ -62,10 +62,8 @@ export interface EvaluationContext {
    * helper process. Only in that case is `step` run, to find out whether the call would fail anyway.
    */
   readonly beforeLongCall?: ((step?: ResumableCallStep) => void) | undefined;
-  /** Like `beforeLongCall`, for a call that also needs much memory. */
-  readonly beforeCallOnHugeValue?: (() => void) | undefined;
-  /** Called after a call that may have processed long values, with its start by `currentMicros`. Throws like `beforeLongCall`. */
-  readonly afterCallOnLongValues?: ((startMicros: number) => void) | undefined;
+  /** Called before a function gets a long value. `work` is in characters that a loop would visit. Throws like `beforeLongCall`. */
+  readonly beforeCallOnLongValue?: ((work: number) => void) | undefined;
   /** The statement's memory tracker, which throws when the quota is exceeded. */
   readonly memory: MemoryTracker;
   /** The space for spilling to disk. Without it, operators keep everything in memory, up to the quota. */

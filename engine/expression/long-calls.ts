@@ -1,12 +1,13 @@
 /** Detects expressions that may be too slow, or whose results may be too large, to evaluate for a whole batch at once. */
 
-import { type Datum } from '../types/datum.ts';
+import type { Datum } from '../types/datum.ts';
 import { type FieldType, isStringOrBytes } from '../types/field-type.ts';
 import { TARGET_BATCH_BYTES } from '../vector/row-store.ts';
 import type { CompiledNode } from './compiled-node.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
 import type { CallExpression, Expression } from './expression.ts';
 import { functionTraits } from './registry.ts';
+import { needsMemoryCheck } from './working-memory.ts';
 
 /** An expression counts as slow if its calls have more operands than this in total. */
 const SLOW_OPERAND_COUNT = 1000;
@@ -78,54 +79,36 @@ function allowsLongValues(type: FieldType): boolean {
   return isStringOrBytes(type) && (type.length < 0 || type.length >= SLOW_VALUE_LENGTH);
 }
 
-/** Comparisons, casts and conditionals, which do little with a long value. */
-const QUICK_FUNCTION = /^(?:\W|is |(?:in|if|ifnull|case|coalesce|cast|to json)$)/;
+/** Comparisons and conditionals, which hardly look at a long value. */
+const QUICK_FUNCTION = /^(?:\W|is |(?:in|if|ifnull|case|coalesce|(?:octet_|bit_)?length)$)/;
+/** These work in native code, which is about so many times faster than a loop over the characters. */
+const NATIVE_FUNCTION = /^(?:left|right|substr(?:ing)?|concat(?:_ws)?|repeat|md5|sha\d?|crc32)$/;
+const NATIVE_SPEEDUP = 8;
 
 /**
- * One row cannot be split into smaller batches, but its calls on long values may add up to minutes. This reports their
- * time to the statement, which can then go on in a helper process.
+ * One row cannot be split into smaller batches, but its calls on long values may add up to minutes. This wraps an argument
+ * so that it reports such values to the statement, which can then go on in a helper process.
  */
-export function withTimeReports({ name, args, type }: CallExpression, node: CompiledNode): CompiledNode {
-  if (!(isLarge(type) || args.some((arg) => isLarge(arg.type))) || QUICK_FUNCTION.test(name)) return node;
-  const reporting =
-    <Input, Result>(evaluate: (input: Input, context: EvaluationContext) => Result) =>
-    (input: Input, context: EvaluationContext): Result => {
-      if (context.afterCallOnLongValues === undefined) return evaluate(input, context);
-      const startMicros = context.currentMicros();
-      const result = evaluate(input, context);
-      context.afterCallOnLongValues(startMicros);
-      return result;
-    };
-  return { ...node, row: reporting(node.row), values: reporting(node.values) };
-}
-
-/** From this length on, a function that loops over the characters of a value takes about a tenth of a second. */
-const HUGE_VALUE_LENGTH = 4 * 1024 * 1024;
-/** These hardly look at their arguments, or do so in native code. */
-const COPYING_FUNCTION = /^(?:\W|is |(?:in|if|ifnull|case|coalesce|(?:octet_|bit_)?length|left|right|substr(?:ing)?|concat(?:_ws)?|repeat|md5|sha\d?|crc32)$)/;
-
-/** Wraps an argument of a call, so that the statement can move to a helper process before the call gets a huge value. */
-export function withLengthCheck({ name, type }: CallExpression, argument: CompiledNode): CompiledNode {
-  if (!isLarge(argument.type) || argument.type.class === 'json' || COPYING_FUNCTION.test(name)) return argument;
-  if (name === 'cast' && type.class !== 'json') return argument;
-  const isHuge = (value: Datum): boolean => value !== null && (value as string).length > HUGE_VALUE_LENGTH;
+export function withLengthReports({ name, type }: CallExpression, argument: CompiledNode): CompiledNode {
+  if (!needsMemoryCheck(argument.type) || QUICK_FUNCTION.test(name) || (name === 'cast' && type.class !== 'json'))
+    return argument;
+  const workPerCharacter = NATIVE_FUNCTION.test(name) ? 1 / NATIVE_SPEEDUP : 1;
+  const report = (value: Datum, context: EvaluationContext): void => {
+    const length = (value as string | Uint8Array | null)?.length ?? 0;
+    if (length > SLOW_VALUE_LENGTH) context.beforeCallOnLongValue?.(length * workPerCharacter);
+  };
   return {
     ...argument,
     plainColumn: undefined,
     row: (row, context) => {
       const value = argument.row(row, context);
-      if (isHuge(value)) context.beforeCallOnHugeValue?.();
+      report(value, context);
       return value;
     },
     values: (batch, context) => {
       const values = argument.values(batch, context);
-      if (values.some(isHuge)) context.beforeCallOnHugeValue?.();
+      for (const value of values) report(value, context);
       return values;
     },
   };
-}
-
-/** Unlike `allowsLongValues`, this leaves out the VARCHAR of a placeholder, which is common and nearly always short. */
-function isLarge(type: FieldType): boolean {
-  return allowsLongValues(type) && type.length !== SLOW_VALUE_LENGTH;
 }

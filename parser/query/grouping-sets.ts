@@ -6,13 +6,13 @@ import { MAX_GROUPING_SETS } from '../limits.ts';
 
 type Sets = readonly GroupingSet[];
 
-function checkCount(count: number): void {
+export function checkGroupingSetCount(count: number): void {
   if (count > MAX_GROUPING_SETS) throw sqlErrors.notSupportedYet(`more than ${MAX_GROUPING_SETS} grouping sets`);
 }
 
 /** Returns every prefix of the list, the longest first. */
 export function rollupSets(list: Sets): Sets {
-  checkCount(list.length + 1);
+  checkGroupingSetCount(list.length + 1);
   return Array.from({ length: list.length + 1 }, (_, dropped) => list.slice(0, list.length - dropped).flat());
 }
 
@@ -23,12 +23,12 @@ export function cubeSets(list: Sets): Sets {
 
 /** Returns the sets of all elements, as GROUPING SETS does. */
 export function concatenateGroupingSets(elements: readonly Sets[]): Sets {
-  checkCount(elements.reduce((count, sets) => count + sets.length, 0));
+  checkGroupingSetCount(elements.reduce((count, sets) => count + sets.length, 0));
   return elements.flat();
 }
 
 /** Returns every combination of one set from each element, as the list of GROUP BY does. */
 export function crossProductOfSets(elements: readonly Sets[]): Sets {
-  checkCount(elements.reduce((count, sets) => count * sets.length, 1));
+  checkGroupingSetCount(elements.reduce((count, sets) => count * sets.length, 1));
   return elements.reduce<Sets>((all, sets) => all.flatMap((first) => sets.map((set) => [...first, ...set])), [[]]);
 }

@@ -1,34 +1,31 @@
-/** Finds columns, indexes and other parts of a definition by their names, which are case-insensitive. */
-
-interface Named {
-  readonly name: string;
-}
+/** Finds columns, indexes and other parts of a definition by their names, which are case-insensitive, or by their ids. */
 
 /** A list of this length gets a hash table after a few searches. */
 const MIN_HASHED_ITEMS = 128;
 const SCANS_PER_TABLE = 4;
 
-interface Lookups {
-  readonly length: number;
-  count: number;
-  byName?: ReadonlyMap<string, Named>;
+/** Returns a search for the first item with a key. A list may grow between two searches, but its items must not be replaced. */
+function searchBy<Item, Key>(
+  keyOf: (item: Item) => Key,
+): <T extends Item>(items: readonly T[], key: Key) => T | undefined {
+  const searches = new WeakMap<readonly Item[], { length: number; count: number; byKey?: Map<Key, Item> }>();
+  return <T extends Item>(items: readonly T[], key: Key) => {
+    if (items.length >= MIN_HASHED_ITEMS) {
+      const known = searches.get(items);
+      if (known?.length !== items.length) searches.set(items, { length: items.length, count: 1 });
+      else if (++known.count > SCANS_PER_TABLE) {
+        known.byKey ??= new Map(items.toReversed().map((item) => [keyOf(item), item]));
+        return known.byKey.get(key) as T | undefined;
+      }
+    }
+    return items.find((item) => keyOf(item) === key);
+  };
 }
 
-const lookupsByList = new WeakMap<readonly Named[], Lookups>();
+const findLowerCase = searchBy(({ name }: { readonly name: string }) => name.toLowerCase());
 
-/** Returns the first item with the name. The list may grow between two calls, but its items must not be replaced. */
-export function findNamed<T extends Named>(items: readonly T[], name: string): T | undefined {
-  const wanted = name.toLowerCase();
-  const byName = items.length < MIN_HASHED_ITEMS ? undefined : tableOf(items);
-  return byName === undefined
-    ? items.find((item) => item.name.toLowerCase() === wanted)
-    : (byName.get(wanted) as T | undefined);
+export function findNamed<T extends { readonly name: string }>(items: readonly T[], name: string): T | undefined {
+  return findLowerCase(items, name.toLowerCase());
 }
 
-function tableOf(items: readonly Named[]): Lookups['byName'] {
-  const lookups = lookupsByList.get(items);
-  if (lookups?.length !== items.length) lookupsByList.set(items, { length: items.length, count: 1 });
-  else if (++lookups.count > SCANS_PER_TABLE)
-    return (lookups.byName ??= new Map(items.toReversed().map((item) => [item.name.toLowerCase(), item])));
-  return undefined;
-}
+export const findById = searchBy(({ id }: { readonly id: number }): number | undefined => id);

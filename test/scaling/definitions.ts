@@ -29,7 +29,7 @@ const TABLES: readonly Shape[] = [
   ]),
   linear('ENUM members', 60_000, (n) => [
     create(`a ENUM(${list(n, "'m#'")})`),
-    `INSERT INTO x VALUES ${list(n / 10, "('m#0')")}`,
+    `INSERT INTO x VALUES ${list(n / 10, "('M§')")}`,
   ]),
   linear('changed ENUM members', 20_000, (n) =>
     after(
@@ -99,7 +99,7 @@ const TABLES: readonly Shape[] = [
   refused('columns of a foreign key', 50_000, 1070, (n) =>
     create(`a INT, FOREIGN KEY (${list(n, 'a')}) REFERENCES o (${list(n, 'id')})`),
   ),
-  refused('partitioning columns', 50_000, 1652, (n) => `${create('a INT')} PARTITION BY KEY (${list(n, 'a')})`),
+  refused('partitioning columns', 50_000, 1655, (n) => `${create('a INT')} PARTITION BY KEY (${list(n, 'a')})`),
   refused('added partitions', 50_000, 1499, (n) =>
     after(partitioned(1), `ALTER TABLE p ADD PARTITION (${list(n, 'PARTITION q# VALUES LESS THAN (§0)')})`),
   ),
@@ -157,7 +157,7 @@ const SCHEMAS: readonly Shape[] = [
   linear('triggers', 300, (n) =>
     after(each(n, 'CREATE TRIGGER g# BEFORE UPDATE ON o FOR EACH ROW SET NEW.a = #'), 'UPDATE o SET a = 2'),
   ),
-  linear('chain of views', 50, (n) =>
+  linear('chain of views', 30, (n) =>
     after(
       ['CREATE VIEW v0 AS SELECT a FROM o', ...each(n, 'CREATE VIEW v§ AS SELECT a FROM v# WHERE a > 0')],
       `SELECT * FROM v${n}`,

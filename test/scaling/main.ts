@@ -1,5 +1,5 @@
 /**
- * `npm run test:scaling [-- --only PATTERN] [--checkout DIR] [--scale FACTOR] [--seconds N] [--profiles DIR]`
+ * `npm run test:scaling [-- --short | --only PATTERN] [--checkout DIR] [--scale FACTOR] [--seconds N] [--profiles DIR]`
  *
  * Runs every list of the grammar, and every count in a schema or a session, at two sizes on a real server. See README.md.
  */
@@ -8,11 +8,12 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { type Outcome, ProbedServer } from './probed-server.ts';
 import type { Shape } from './shape.ts';
-import { shapesMatching } from './shapes.ts';
+import { SHORT_PATTERN, shapesMatching } from './shapes.ts';
 
 const { values: flags } = parseArgs({
   options: {
     only: { type: 'string', default: '' },
+    short: { type: 'boolean' },
     checkout: { type: 'string' },
     scale: { type: 'string', default: '1' },
     seconds: { type: 'string', default: '60' },
@@ -107,7 +108,7 @@ async function check(server: ProbedServer, shape: Shape, verdict: Verdict): Prom
 
 let server = await ProbedServer.start(flags.checkout);
 let failed = 0;
-const shapes = shapesMatching(flags.only);
+const shapes = shapesMatching(flags.short === true ? SHORT_PATTERN : flags.only);
 for (const listed of shapes) {
   const isScaled = listed.errno === undefined && listed.isEndless !== true;
   const shape = isScaled ? { ...listed, size: 10 * Math.ceil((listed.size * Number(flags.scale)) / 10) } : listed;

@@ -65,7 +65,7 @@ const JOINS: readonly Shape[] = [
   ),
   quadratic(
     'nested joins',
-    150,
+    100,
     (n) => `SELECT 1 FROM ${nested(n, 'o t# LEFT JOIN (', `o t${n}`, ') ON t#.a = t§.a')}`,
   ),
   quadratic('full joins', 10, (n) => `SELECT 1 ${joined(n, 'FULL OUTER JOIN o t§ ON t§.id = t#.a')}`),
@@ -108,6 +108,12 @@ const SUBQUERIES: readonly Shape[] = [
     (n) => `SELECT * FROM ${nested(n, '(SELECT a + a a FROM ', 'e', ' WHERE a > 0) d#')}`,
   ),
   refused('subqueries', 20_000, 1436, (n) => where(n, 'NOT EXISTS (SELECT 1 FROM e WHERE e.a = o.a + #)')),
+  refused('references to a large view', 2_000, 1436, (n) =>
+    after(
+      `CREATE VIEW v AS SELECT a FROM o WHERE ${list(500, 'a <> -§', ' AND ')}`,
+      `SELECT ${list(n, '(SELECT a FROM v)')}`,
+    ),
+  ),
   linear('huge UNION', 25_000, (n) => list(n, 'SELECT a FROM t WHERE a = #', ' UNION ALL ')),
   linear(
     'joins in a CTE',
@@ -124,7 +130,7 @@ const SUBQUERIES: readonly Shape[] = [
   linear('blocks of many subqueries', 50, (n) =>
     list(n, where(100, 'NOT EXISTS (SELECT 1 FROM e WHERE e.a = o.a + #)'), ' UNION ALL '),
   ),
-  linear('references to a large view', 500, (n) =>
+  linear('references to a large view', 150, (n) =>
     after(
       `CREATE VIEW v AS SELECT a FROM o WHERE ${list(500, 'a <> -§', ' AND ')}`,
       `SELECT ${list(n, '(SELECT a FROM v)')}`,
@@ -199,6 +205,26 @@ const CLAUSES: readonly Shape[] = [
     250,
     (n) => `SELECT c0 FROM JSON_TABLE('[]', '$' COLUMNS (${list(n, "NESTED '$[*]' COLUMNS (c# INT PATH '$')")})) j`,
   ),
+  linear('ungrouped columns', 4_000, (n) =>
+    after(
+      [`CREATE TABLE w (id INT PRIMARY KEY, ${list(n, 'c# TINYINT')})`],
+      `SELECT *, COUNT(*) FROM w GROUP BY id ORDER BY ${list(n, 'c#')} LIMIT 1`,
+    ),
+  ),
+  linear('ORDER BY columns', 4_000, (n) =>
+    after(wide(n), `SELECT DISTINCT * FROM w ORDER BY ${list(n, 'c#')} LIMIT 1`),
+  ),
+  linear(
+    'aggregates over a join',
+    4_000,
+    (n) => `SELECT o.a, ${list(n, 'SUM(t.a + #)')} FROM o JOIN t ON t.b = o.a GROUP BY o.a`,
+  ),
+  linear('aggregates in ORDER BY', 10_000, (n) => `SELECT b FROM t GROUP BY b ORDER BY ${list(n, 'MAX(a + #)')}`),
+  linear(
+    'columns of a row subquery',
+    4_000,
+    (n) => `SELECT 1 FROM o WHERE (${list(n, 'a')}) IN (SELECT ${list(n, 'a + #')} FROM t)`,
+  ),
   linear('aggregates', 10_000, (n) => `SELECT ${list(n, 'SUM(a + #)')} FROM t GROUP BY b`),
   linear('distinct aggregates', 4_000, (n) => `SELECT ${list(n, 'COUNT(DISTINCT a + #)')} FROM o`),
   linear('MIN and MAX', 4_000, (n) => `SELECT ${list(n, 'MAX(a) + #')} FROM t`),
@@ -235,6 +261,15 @@ const CLAUSES: readonly Shape[] = [
     'EXPLAIN of a UNION',
     3_000,
     (n) => `EXPLAIN FORMAT=JSON ${list(n, 'SELECT a FROM t WHERE a = #', ' UNION ')}`,
+  ),
+  linear('ranges of partitions', 4_000, (n) =>
+    after(partitioned(n), `SELECT COUNT(*) FROM p WHERE ${list(n, 'id BETWEEN #0 AND #5', ' OR ')}`),
+  ),
+  linear('rows of partitions', 4_000, (n) =>
+    after(partitioned(n), `SELECT COUNT(*) FROM p WHERE (id, a) IN (${list(n, '(#, #)')})`),
+  ),
+  linear('ordered keys of partitions', 4_000, (n) =>
+    after(partitioned(n), `SELECT id FROM p WHERE id IN (${list(n, '#')}) ORDER BY id LIMIT 5`),
   ),
   linear('named partitions', 4_000, (n) =>
     after(partitioned(n), `SELECT COUNT(*) FROM p PARTITION (${list(n, 'p#')})`),
@@ -302,6 +337,34 @@ const WRITES: readonly Shape[] = [
   ),
   linear('RETURNING', 10_000, (n) => `DELETE FROM o RETURNING ${list(n, 'a + #')}`),
   linear('DELETE of keys', 20_000, (n) => after(rows(n), `DELETE FROM r WHERE id IN (${list(n, '#')})`)),
+  linear('writes to all partitions', 4_000, (n) =>
+    after(partitioned(n), [
+      'UPDATE p SET a = a + 1',
+      'INSERT INTO p SELECT * FROM p ON DUPLICATE KEY UPDATE a = 0',
+      'DELETE FROM p',
+    ]),
+  ),
+  linear('OR over 60 indexes', 3_000, (n) =>
+    after(
+      `CREATE TABLE x (${list(60, 'c# INT, KEY (c#)')})`,
+      `DELETE FROM x WHERE ${Array.from({ length: n }, (_, i) => `c${i % 60} = ${i}`).join(' OR ')}`,
+    ),
+  ),
+  linear('IN on 16 key parts', 3_000, (n) =>
+    after(
+      `CREATE TABLE x (${list(16, 'c# INT')}, KEY (${list(16, 'c#')}))`,
+      `DELETE FROM x WHERE ${list(16, 'c#', ` IN (${list(n, '#')}) AND `)} = 1`,
+    ),
+  ),
+  linear('subqueries of UPDATE', 500, (n) =>
+    after(wide(n), `UPDATE w SET ${list(n, 'c# = (SELECT MAX(a) FROM o WHERE a = c#)')}`),
+  ),
+  quadratic(
+    'branches of a recursive CTE',
+    1_000,
+    (n) =>
+      `INSERT INTO e WITH RECURSIVE c (x) AS (SELECT 0 UNION ${list(n, 'SELECT § FROM c WHERE x = 0', ' UNION ')}) SELECT x, x FROM c`,
+  ),
   linear('DELETE of the first row', 1_500, (n) =>
     after([...rows(n), 'BEGIN'], each(n, 'DELETE FROM r ORDER BY id LIMIT 1')),
   ),

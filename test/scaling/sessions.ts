@@ -41,7 +41,7 @@ export const SESSIONS: readonly Shape[] = [
   linear('range locks', 2_000, (n) =>
     after([...rows(n), 'BEGIN'], each(n, 'SELECT * FROM r WHERE a BETWEEN # AND § FOR SHARE')),
   ),
-  linear('handlers', 2_000, (n) => each(n, 'HANDLER o OPEN h#')),
+  linear('handlers', 1_000, (n) => each(n, 'HANDLER o OPEN h#')),
   linear('temporary tables', 500, (n) => each(n, 'CREATE TEMPORARY TABLE x# (a INT)')),
   linear(
     'GTID intervals',

@@ -72,7 +72,7 @@ function withSourceMeaning(given: Buffer, dialect: DialectRewriteContext): Logge
 
 /** Versions before 0.9.0 logged U+FFFD for the bytes of a literal that are not UTF-8. The log has no other trace of them. */
 function warnOfLostBytes(statement: Statement, { database, warn }: DialectRewriteContext): void {
-  const isDamaged = [...treeNodes(statement)].some((node) => {
+  const isDamaged = treeNodes(statement).some((node) => {
     const { kind, charset = 'utf8', value } = node as StringLiteral;
     return kind === 'string' && !charset.startsWith('utf8') && value.includes('\ufffd');
   });

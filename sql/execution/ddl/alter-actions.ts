@@ -28,7 +28,7 @@ import {
   defaultValue,
   forbidsLiteralDefault,
 } from './column-definition.ts';
-import { checkNoDependents, columnNamesIn, namesInExpressions } from './column-dependents.ts';
+import { checkNoDependents, dependentsByColumn } from './column-dependents.ts';
 import { ConstraintNames, sortedByName } from './constraint-names.ts';
 import { charsetCollation, collationOf } from './ddl-context.ts';
 import { DeclaredKeys } from './declared-keys.ts';
@@ -232,18 +232,19 @@ function* checkColumnDependents(draft: TableDraft): Steps<void> {
   const current = new Map(draft.columns.map((column) => [column.id, column]));
   const { columns } = draft.before;
   const remaining = { ...draft.before, checks: draft.checks, columns: columns.filter(({ id }) => current.has(id)) };
-  let used: ReadonlySet<string> | undefined;
+  let dependents: ReturnType<typeof dependentsByColumn> | undefined;
+  const dropped = new Set<object>();
   for (const column of columns) {
     const now = current.get(column.id);
     if (now !== undefined && now.name.toLowerCase() === column.name.toLowerCase()) continue;
+    dependents ??= dependentsByColumn(remaining);
+    const own = dependents.get(column.name.toLowerCase());
+    if (own === undefined) continue;
+    checkNoDependents({ ...remaining, ...own }, column, now === undefined);
+    if (now === undefined) for (const check of own.checks) dropped.add(check);
     yield;
-    used ??= namesInExpressions(remaining);
-    if (!used.has(column.name.toLowerCase())) continue;
-    checkNoDependents(remaining, column, now === undefined);
-    if (now === undefined) {
-      draft.checks = draft.checks.filter(({ text }) => !columnNamesIn(text).has(column.name.toLowerCase()));
-    }
   }
+  draft.checks = draft.checks.filter((check) => !dropped.has(check));
 }
 
 function convertCharset(draft: TableDraft, action: ActionOf<'convert-charset'>): void {

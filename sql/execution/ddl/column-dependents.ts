@@ -1,6 +1,7 @@
 /** Finds the table expressions that depend on a column, and so prevent it from being dropped or renamed. */
 
-import { type ColumnInfo, sqlErrors, type TableInfo } from '../../../engine/index.ts';
+import { memoized } from '../../../base/index.ts';
+import { type CheckInfo, type ColumnInfo, sqlErrors, type TableInfo } from '../../../engine/index.ts';
 import { type Expression, nodesOfKind, parseExpression } from '../../../parser/index.ts';
 import { sortedByName } from './constraint-names.ts';
 
@@ -48,13 +49,20 @@ export function unverifiedChecks(before: TableInfo, after: TableInfo): TableInfo
   return after.checks.filter((check) => check.enforced && !isVerified(check));
 }
 
-/** Returns the lower-case names of the columns that the table's checks, generated columns and defaults read. */
-export function namesInExpressions({ checks, columns }: TableInfo): ReadonlySet<string> {
-  const parts = [
-    ...checks,
-    ...columns.flatMap(({ generated, default: given }) =>
-      [generated ?? [], given.kind === 'expression' ? given : []].flat(),
-    ),
-  ];
-  return new Set(parts.flatMap(({ text }) => [...columnNamesIn(text)]));
+/** Returns the checks and the columns whose expressions read each column, by its lower-case name. */
+export function dependentsByColumn({
+  checks,
+  columns,
+}: TableInfo): ReadonlyMap<string, Pick<TableInfo, 'checks' | 'columns'>> {
+  const dependents = new Map<string, { checks: CheckInfo[]; columns: ColumnInfo[] }>();
+  const listsFor = (text: string | undefined) =>
+    [...(text === undefined ? [] : columnNamesIn(text))].map((name) =>
+      memoized(dependents, name, () => ({ checks: [], columns: [] })),
+    );
+  for (const check of checks) for (const lists of listsFor(check.text)) lists.checks.push(check);
+  for (const column of columns) {
+    const text = column.generated?.text ?? (column.default.kind === 'expression' ? column.default.text : undefined);
+    for (const lists of listsFor(text)) lists.columns.push(column);
+  }
+  return dependents;
 }

@@ -15,7 +15,7 @@ import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
 import { ttlOf } from '../../schema/catalog/table-ttl.ts';
 import { tablesOf } from '../../schema/catalog/versions/databases.ts';
 import { qualifiedNameKey, SchemaIndex } from '../../schema/catalog/versions/schema-index.ts';
-import { findNamed } from '../../schema/find-named.ts';
+import { findById, findNamed } from '../../schema/find-named.ts';
 import { inlineStorageBytes } from '../../schema/partition/mysql-format.ts';
 import { namedOffsets } from '../../schema/table/foreign-keys.ts';
 import { checksForeignKeys } from '../../schema/table/write-session.ts';
@@ -218,7 +218,7 @@ function withRenamedParentColumns(key: ForeignKeyInfo, { before, after }: TableC
   const referencedColumns = key.referencedColumns.map((name) => {
     const old = findNamed(before.columns, name);
     if (old === undefined) return name;
-    const column = after.columns.find(({ id }) => id === old.id);
+    const column = findById(after.columns, old.id);
     if (column === undefined) throw sqlErrors.fkColumnCannotDropChild(old.name, key.name, child);
     return column.name === old.name ? name : column.name;
   });

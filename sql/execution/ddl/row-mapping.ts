@@ -22,6 +22,7 @@ import {
   valueFormatterOf,
 } from '../../../engine/index.ts';
 import { rowBinder } from '../../planning/binder/table-expression.ts';
+import { findById } from '../../schema/find-named.ts';
 import { sameStoredFormat } from '../../schema/table/stored-type.ts';
 import { finishRow, type RowValue, tableRules } from '../../schema/table/table-rules.ts';
 import { AutoIncrementAssigner } from './auto-increment.ts';
@@ -57,7 +58,7 @@ export function rowMapping(
   const recomputed = { ...rules, generated, checks: isInPlace ? [] : rules.checks };
   const numbering = new AutoIncrementAssigner(context, before, after);
   const sources = after.columns.map((column) => {
-    const old = before.columns.find((candidate) => candidate.id === column.id);
+    const old = findById(before.columns, column.id);
     if (old === undefined) return undefined;
     const own = convertingAssigner(old.type, column);
     const assign = isFromMysql(context)

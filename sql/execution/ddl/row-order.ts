@@ -16,7 +16,7 @@ import {
 import type * as ddl from '../../../parser/index.ts';
 import type { Reader } from '../../../tikv-lite/index.ts';
 import { pagesOf } from '../../metadata/range-scans.ts';
-import { findNamed } from '../../schema/find-named.ts';
+import { findById, findNamed } from '../../schema/find-named.ts';
 import { implicitPrimaryKey } from '../../schema/table/promoted-key.ts';
 import { tableCodec } from '../../schema/table/table-codec.ts';
 import { warnOfIgnored } from '../../statement/compatibility.ts';
@@ -48,7 +48,7 @@ export function requestedOrder(
   }
   return action.items.flatMap(({ expression, descending }) => {
     const id = expression.kind === 'column' ? findNamed(after.columns, expression.name.name)?.id : undefined;
-    const column = before.columns.find((old) => old.id === id);
+    const column = findById(before.columns, id);
     return column === undefined ? [] : [{ column, descending }];
   });
 }

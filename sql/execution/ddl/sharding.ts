@@ -8,6 +8,7 @@
 import { type ColumnInfo, sqlErrors, type TableInfo } from '../../../engine/index.ts';
 import type * as ddl from '../../../parser/index.ts';
 import { columnLayout, largestCounter, type ShardLayout } from '../../coordination/ids/sharded-ids.ts';
+import { findById } from '../../schema/find-named.ts';
 import { refuseUnlessReplayed, warnOfIgnored } from '../../statement/compatibility.ts';
 import { columnNamesIn } from './column-dependents.ts';
 import { type DdlContext, reportAsWarning } from './ddl-context.ts';
@@ -40,7 +41,7 @@ export async function withAlteredSharding(
   const { ids } = context.catalog;
   const next = autoRandomLayout(after) === undefined ? 0n : await ids.peek(before);
   const checked = withCheckedAutoRandom(context, after, (column) => {
-    const old = before.columns.find(({ id }) => id === column.id);
+    const old = findById(before.columns, column.id);
     const refusal = autoRandomProblem(after, column) ?? autoRandomChangeProblem(old, column, next);
     if (refusal !== undefined && old?.autoRandom !== undefined) throw sqlErrors.invalidAutoRandom(refusal);
     return refusal;

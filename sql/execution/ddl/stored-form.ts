@@ -1,6 +1,7 @@
 /** Decides whether an ALTER TABLE changes only metadata or must rewrite every row. */
 
 import type { ColumnInfo, FieldType, IndexColumn, IndexInfo, TableInfo } from '../../../engine/index.ts';
+import { findById } from '../../schema/find-named.ts';
 import { partitionFunction } from '../../schema/partition/partition-function.ts';
 import { sameStoredFormat } from '../../schema/table/stored-type.ts';
 import { hasExpressionDefault } from '../dml/assigned-value.ts';
@@ -12,7 +13,7 @@ export function needsTableCopy(before: TableInfo, after: TableInfo): boolean {
   if (before.partitioning !== after.partitioning || mayMoveRows(before, after)) return true;
   if (after.indexes.some((index) => changesUniqueness(before, index))) return true;
   return after.columns.some((column) => {
-    const old = before.columns.find((candidate) => candidate.id === column.id);
+    const old = findById(before.columns, column.id);
     if (old === undefined)
       return column.autoIncrement || column.generated !== undefined || hasExpressionDefault(column);
     if (old.type.nullable && !column.type.nullable) return true;
@@ -36,7 +37,7 @@ function mayMoveRows(before: TableInfo, after: TableInfo): boolean {
   if (columnIds(before) !== columnIds(after)) return true;
   return partitionFunction(after).offsets.some((offset) => {
     const column = after.columns[offset];
-    const old = before.columns.find(({ id }) => id === column?.id);
+    const old = findById(before.columns, column?.id);
     return old !== undefined && old.type !== column?.type && !isSameType(old.type, column?.type);
   });
 }

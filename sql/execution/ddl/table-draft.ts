@@ -15,7 +15,7 @@ import {
   type TableInfo,
 } from '../../../engine/index.ts';
 import type { ColumnPosition } from '../../../parser/index.ts';
-import { findNamed } from '../../schema/find-named.ts';
+import { findById, findNamed } from '../../schema/find-named.ts';
 import type { DdlContext } from './ddl-context.ts';
 import { matchesImplicitPart } from './foreign-key.ts';
 import { type IndexRequest, isLongString } from './index-definition.ts';
@@ -134,7 +134,7 @@ export class TableDraft {
       const parts = index.parts.flatMap((part): DraftKeyPart[] => {
         const column = this.columns.find(({ id }) => id === part.columnId);
         if (column !== undefined) return [fitPrefixToColumn(part, column)];
-        const old = this.before.columns.find(({ id }) => id === part.columnId);
+        const old = findById(this.before.columns, part.columnId);
         const heir = old && this.find(old.name);
         return heir === undefined ? [] : [fitPrefixToColumn({ ...part, columnId: heir.id }, heir)];
       });

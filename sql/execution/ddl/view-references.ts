@@ -98,6 +98,6 @@ function collectReferences(select: string): ViewReferences {
   const columns = nodesOfKind(query, 'column').flatMap(({ schema, table, name }) =>
     schema === undefined || table === undefined ? [] : { schema: schema.name, table: table.name, name: name.name },
   );
-  const ctes = [...treeNodes(query)].flatMap((node) => (node as QueryExpression).with?.tables ?? []);
+  const ctes = treeNodes(query).flatMap((node) => (node as QueryExpression).with?.tables ?? []);
   return { tables, columns, ctes: new Set(ctes.map(({ name }) => name.name.toLowerCase())) };
 }

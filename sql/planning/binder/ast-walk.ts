@@ -19,7 +19,7 @@ export function hasWindowCall(node: ast.Expression): boolean {
 
 /** Returns the aggregates and window functions outside subqueries. */
 export function aggregateCalls(tree: object): readonly (ast.AggregateFunction | ast.WindowFunction)[] {
-  const nodes = [...treeNodes(tree, isInSameBlock)] as ast.Expression[];
+  const nodes = treeNodes(tree, isInSameBlock) as ast.Expression[];
   return nodes.filter((node) => node.kind === 'aggregate' || node.kind === 'window-function');
 }
 

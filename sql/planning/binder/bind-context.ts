@@ -455,7 +455,7 @@ export class BindContext {
     if (this.#viewDepth >= MAX_VIEW_DEPTH) throw sqlErrors.viewRecursive(database, view.name);
     this.#viewDepth++;
     try {
-      return yield* bind;
+      return yield* this.expansion.definition(view, bind);
     } finally {
       this.#viewDepth--;
     }

@@ -63,7 +63,7 @@ export function* bindFrom(
   for (const reference of references) {
     const next = yield* bindTableReference(context, block, reference, bound);
     bound = bound === undefined ? next : context.expansion.join(crossJoin(bound, reference, next));
-    yield;
+    if (!context.expansion.isSmall) yield;
   }
   if (bound === undefined) return { plan: oneRow, scope: FromScope.empty };
   checkUniqueAliases(bound.scope.relations);
@@ -409,7 +409,7 @@ function* bindJoin(
     conditions = conditions.concat(joinConditions(binder.bind(reference.on), both));
   }
   const plan = joinPlans(context, reference, left.plan, right.plan, conditions, applies);
-  yield;
+  if (!context.expansion.isSmall) yield;
   return context.expansion.join(
     reference.type === 'full' ? withFullJoinScope(context, reference, plan, left, right) : { plan, scope },
   );

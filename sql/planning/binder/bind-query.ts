@@ -230,7 +230,7 @@ export function* bindWith(context: BindContext, clause: ast.WithClause, block: Q
     const recursive = clause.recursive && countCteReferences(table.query, key) > 0;
     const before = context.expansion.namedQueryCount;
     const bindIn = (ctes: CteScope | undefined): Steps<BoundQuery> =>
-      bindStoredQuery(context, table.query, cteBlock(block, ctes));
+      context.expansion.definition(table, bindStoredQuery(context, table.query, cteBlock(block, ctes)));
     const bound = yield* recursive ? bindRecursiveCte(context, table, block, level) : bindIn(level);
     const binding = { ...cteBinding(table, bound), queries: 1 + context.expansion.namedQueryCount - before };
     const isCheap = !recursive && binding.definition.isKept !== true && isSingleTablePipeline(bound.plan);

@@ -59,6 +59,7 @@ export function* bindSelect(
   node: ast.Select,
   tail: TrailingClauses,
 ): Steps<BoundQuery> {
+  context.expansion.query();
   const bound = yield* bindFrom(context, block, node.from, tail.locking);
   const { scope } = bound;
   let plan = applyHints(bound.plan, node, context);
@@ -96,7 +97,7 @@ export function* bindSelect(
       ? []
       : yield* bindOrderBy(tail.orderBy, items, { ...clauses, clause: 'order clause' }, isAggregated);
 
-  yield;
+  if (!context.expansion.isSmall) yield;
   const anyValues = new Set(flatMap(requests, ({ item }) => argumentsOfAnyValue(item.expression)));
   let stage: BlockExpressions = {
     items,

@@ -4,16 +4,16 @@
  * they are read.
  */
 
-import { positionsOf } from '../plan/column-positions.ts';
-import { isLiteral } from '../../../parser/index.ts';
-import { flatMap, mapSteps, type Steps } from '../../../base/index.ts';
+import { flatMap, type Steps } from '../../../base/index.ts';
 import { type Expression, isNumeric, sqlErrors, type TableInfo } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
+import { isLiteral } from '../../../parser/index.ts';
 import { rejectArchiveTable } from '../../schema/catalog/archive-tables.ts';
 import { partitionFunction } from '../../schema/partition/partition-function.ts';
 import type { ViewCondition } from '../../schema/table/view-check.ts';
 import { requireColumnPrivilege } from '../../statement/required-privileges.ts';
 import { ColumnResolver } from '../optimizer/resolve.ts';
+import { positionsOf } from '../plan/column-positions.ts';
 import { argumentsOf, columnUidsOfAll, isExecutionConstant, readsAnyColumn, uidsOf } from '../plan/expressions.ts';
 import type { DataSource, LogicalPlan, PlanColumn, RowLock, SortItem } from '../plan/logical-plan.ts';
 import { applyPending, keepColumns, type PendingApply, pinnedSelect, select, sort } from '../plan/plan-builders.ts';
@@ -218,6 +218,8 @@ function targetOf(target: DataSource, columns: readonly PlanColumn[]): BoundTarg
 
 /* ------------------------------------------------------------------ UPDATE */
 
+const ASSIGNMENTS_PER_STEP = 16;
+
 export function* bindUpdate(node: ast.Update, environment: PlanEnvironment): Steps<BoundUpdate> {
   const isSingle = node.tables.length === 1 && node.tables[0]?.kind === 'table';
   if (!isSingle && node.limit !== undefined) throw sqlErrors.wrongUsage('UPDATE', 'LIMIT');
@@ -229,7 +231,8 @@ export function* bindUpdate(node: ast.Update, environment: PlanEnvironment): Ste
   const assigned = new Set<number>();
   const reads: number[] = [];
   const subqueries: PendingApply[] = [];
-  const assignments = yield* mapSteps(node.assignments, function* (assignment) {
+  const assignments: { target: DataSource; offset: number; value: Expression | undefined }[] = [];
+  for (const assignment of node.assignments) {
     const column = source.block.scope.find(assignment.column, 'field list');
     if (column === undefined) throw sqlErrors.badField(displayName(assignment.column), 'field list');
     source.context.requireColumnAccess(column, 'UPDATE');
@@ -249,7 +252,8 @@ export function* bindUpdate(node: ast.Update, environment: PlanEnvironment): Ste
       applies,
     });
     // DEFAULT, literals and placeholders have a meaning of their own here.
-    if (!isLiteral(assignment.value) && !['default', 'parameter'].includes(assignment.value.kind)) yield* binder.bindAhead(assignment.value);
+    if (!isLiteral(assignment.value) && !['default', 'parameter'].includes(assignment.value.kind))
+      yield* binder.bindAhead(assignment.value);
     const given = isDefault
       ? undefined
       : inferTypeFromColumn(source.context, info?.type, binder.bindValue(assignment.value));
@@ -259,9 +263,8 @@ export function* bindUpdate(node: ast.Update, environment: PlanEnvironment): Ste
     subqueries.push(...(bound?.applies ?? []));
     reads.push(...(bound?.reads ?? []));
     if (isSingle) assigned.add(column.uid);
-    yield;
-    return { target, offset, value: bound?.value };
-  });
+    if (assignments.push({ target, offset, value: bound?.value }) % ASSIGNMENTS_PER_STEP === 0) yield;
+  }
   checkSelfJoinKeyUpdate(targets, assignments);
   checkJoinViews(source, targets);
   const order = sourceTables(source);

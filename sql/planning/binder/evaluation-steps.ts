@@ -14,6 +14,7 @@
 
 import { flatMap } from '../../../base/index.ts';
 import { type CallExpression, coercibilityOf, type Expression } from '../../../engine/index.ts';
+import { nodeCount } from '../plan/expansion-limit.ts';
 import {
   columnOf,
   integerConstant,
@@ -39,6 +40,8 @@ interface BranchCondition {
 
 /** A longer guard is stored in a column, so that a CASE with many branches takes linear time. */
 const MAX_GUARD_TERMS = 8;
+/** So is a large one that many subqueries would each evaluate. */
+const MAX_SHARED_GUARD_NODES = 64;
 
 /** The functions that may skip their second and later arguments. */
 const SHORT_CIRCUIT_FUNCTIONS: ReadonlySet<string> = new Set(['if', 'case', 'ifnull', 'coalesce', 'and', 'or', 'elt']);
@@ -162,9 +165,10 @@ export class EvaluationSteps {
   }
 
   #extendGuard(parent: BranchCondition | undefined, term: Expression): BranchCondition {
-    if (parent === undefined) return { condition: term, parent, terms: 1 };
-    const condition = this.#context.call('and', [parent.condition, term]);
-    if (parent.terms < MAX_GUARD_TERMS) return { condition, parent, terms: parent.terms + 1 };
+    const condition = parent === undefined ? term : this.#context.call('and', [parent.condition, term]);
+    const terms = (parent?.terms ?? 0) + 1;
+    const isLarge = this.#effectsBySubquery.size > MAX_GUARD_TERMS && nodeCount(condition) > MAX_SHARED_GUARD_NODES;
+    if (terms <= MAX_GUARD_TERMS && !isLarge) return { condition, parent, terms };
     return { condition: this.#materializeExpression(condition, undefined), parent, terms: 1 };
   }
 

@@ -17,6 +17,7 @@ import {
 } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
 import { freshColumns } from '../optimizer/optimizer-context.ts';
+import { positionOf } from '../plan/column-positions.ts';
 import { ExpressionIndex } from '../plan/expression-index.ts';
 import {
   columnOf,
@@ -229,7 +230,7 @@ function checkFullGroupBy(
     for (const arg of call?.descriptor.args ?? []) check(arg, position, where);
     const apply = applies.find(({ output }) => output.some((column) => column.uid === uid));
     if (apply !== undefined) for (const used of columnsOfApply(apply)) checkColumn(used, position, where);
-    const isLoose = loose.some((candidate) => candidate.uid === uid);
+    const isLoose = positionOf(loose, uid) >= 0;
     if (!isLoose || determined.has(uid)) return;
     const name = qualifiedName(request.scope, uid);
     if (request.node.groupBy === undefined) throw sqlErrors.mixOfGroupFuncAndFieldsV2(position, where, name);

@@ -106,38 +106,31 @@ export function* planLogical(logical: LogicalPlan, context: BindContext): Steps<
   const stores = environment.pushDown;
   const pushes = stores !== undefined && environment.variable('session', 'lc_time_names').value === 'en_US';
   const place = pushes ? pushDown(context, stores) : identityRewrite;
-  const choose = (optimized: LogicalPlan): Steps<PhysicalPlan> => choosePlan(optimized, build, place);
+  const isOneStep = context.expansion.isSmall;
+  const physical = (plan: LogicalPlan): Steps<PhysicalPlan> =>
+    withPlanningCaches(optimizeToPhysicalPlan(plan, context, build, place), { isOneStep });
+  yield;
   const initial: PhysicalInitialSubquery[] = [];
-  for (const { plan, ...subquery } of [...context.initialSubqueries]) {
-    const needed = subquery.mode === 'exists' ? firstRow(plan) : plan;
-    initial.push({ ...subquery, plan: yield* withPlanningCaches(optimizeToPhysicalPlan(needed, context, choose)) });
-  }
-  return {
-    plan: yield* withPlanningCaches(optimizeToPhysicalPlan(logical, context, choose)),
-    initial,
-    slotCount: context.slotCount,
-  };
+  for (const { plan, ...subquery } of [...context.initialSubqueries])
+    initial.push({ ...subquery, plan: yield* physical(subquery.mode === 'exists' ? firstRow(plan) : plan) });
+  return { plan: yield* physical(logical), initial, slotCount: context.slotCount };
 }
 
 function* optimizeToPhysicalPlan(
   bound: LogicalPlan,
   context: BindContext,
-  choose: (optimized: LogicalPlan) => Steps<PhysicalPlan>,
+  build: BuildContext,
+  place: typeof identityRewrite,
 ): Steps<PhysicalPlan> {
   const trace = context.environment.trace?.bind(context.environment);
   const kinds = checkedNodeKinds(bound);
-  yield;
   trace?.('bound', bound);
   const delayed = context.hasStoredCalls ? delayViewCalls(bound, context) : bound;
   const ordered = hasSubqueries(kinds) ? fixEvaluationOrder(delayed, context) : delayed;
   const options = { trace, kinds };
   const rewritten = hasSubqueries(kinds) ? yield* rewriteSubqueries(ordered, context, options) : ordered;
   const optimized = yield* optimize(rewritten, context, options);
-  if (kinds.has('join') || kinds.has('set-operation') || hasSubqueries(kinds)) yield* estimateAhead(optimized);
-  return yield* choose(optimized);
-}
-
-function* choosePlan(optimized: LogicalPlan, build: BuildContext, place: typeof identityRewrite): Steps<PhysicalPlan> {
+  if (!context.expansion.isSmall) yield* estimateAhead(optimized);
   const built = buildPhysical(optimized, build);
   yield;
   const placed = place(built);

@@ -417,15 +417,22 @@ interface Equality {
 
 function pickEquality(conjuncts: readonly Conjunct[], part: KeyPart, alternatives: number): Equality | undefined {
   let best: Equality | undefined;
+  let onPart: number | undefined;
+  let isBounded: boolean | undefined;
   for (const conjunct of conjuncts) {
     const { condition } = conjunct;
     if (condition.kind !== 'points' || condition.part !== part.offset) continue;
     if (condition.values.length * alternatives > MAX_RANGES) continue;
     // NULL may be most of a column, so IS NULL is intersected with the other conditions on it.
-    if (condition.nullSafe && conjuncts.some((other) => other !== conjunct && isOnKeyPart(other.condition, part)))
-      continue;
+    if (condition.nullSafe) {
+      onPart ??= conjuncts.filter((other) => isOnKeyPart(other.condition, part)).length;
+      if (onPart > 1) continue;
+    }
     // So is a list with a range, which may exclude most of its values.
-    if (condition.values.length > 1 && conjuncts.some((other) => boundsKeyPart(other.condition, part))) continue;
+    if (condition.values.length > 1) {
+      isBounded ??= conjuncts.some((other) => boundsKeyPart(other.condition, part));
+      if (isBounded) continue;
+    }
     if (best === undefined || condition.values.length < best.condition.values.length) best = { conjunct, condition };
   }
   return best;

@@ -1,7 +1,7 @@
 /** Extracts the equi-join keys from a join's conditions. */
 
 import type { Expression } from '../../../engine/index.ts';
-import { argumentsOf, readsAnyColumn, uidsOf } from '../plan/expressions.ts';
+import { argumentsOf, readsAnyColumn, uidsReadBy } from '../plan/expressions.ts';
 import type { Join } from '../plan/logical-plan.ts';
 
 export interface EquiKeys {
@@ -13,8 +13,8 @@ export interface EquiKeys {
 
 /** Splits conditions into hash keys and the rest. NOT IN hashes its first condition only. */
 export function equiKeys(plan: Join): EquiKeys {
-  const leftUids = uidsOf(plan.left.columns);
-  const rightUids = uidsOf(plan.right.columns);
+  const leftUids = uidsReadBy(plan.left.columns, plan.conditions);
+  const rightUids = uidsReadBy(plan.right.columns, plan.conditions);
   const keys: EquiKeys = { left: [], right: [], nullSafe: [], others: [] };
   for (const condition of plan.conditions) {
     // The operands of NOT IN count as keys even if one is a constant.

@@ -5,14 +5,16 @@
  * key. The cost of such a plan is proportional to the share of its rows that is consumed.
  */
 
-import { positionOf } from '../plan/column-positions.ts';
+import { memoized } from '../../../base/index.ts';
 import type { Expression } from '../../../engine/index.ts';
+import { positionOf } from '../plan/column-positions.ts';
 import { columnOf, isVolatile, readsAnyColumn, readsOnlyColumns, uidsOf } from '../plan/expressions.ts';
 import { dependentColumns, determinedKeys } from '../plan/functional-dependency.ts';
 import type { Aggregation, Apply, DataSource, Join, LogicalPlan, Projection, SortItem } from '../plan/logical-plan.ts';
 import type { PhysicalPlan } from '../plan/physical-plan.ts';
 import { aggregation, bothJoinOrders, keepColumns, limit, sort } from '../plan/plan-builders.ts';
 import { hasSideEffects, isPipeline, mapChildren } from '../plan/plan-walk.ts';
+import { PlanningCache } from '../plan/planning-cache.ts';
 import { type AccessPath, keyParts, paddedOrderOf, usesAnyColumnar } from './access-path.ts';
 import { estimateRows } from './cardinality.ts';
 import { readCost, rowByRowCost } from './cost.ts';
@@ -296,11 +298,21 @@ function orderedAggregation(plan: Aggregation, request: OrderRequest): OrderedPl
   return addOperatorAbove(input, estimateRows(plan), (rows, context) => buildAggregate(plan, rows, true, context));
 }
 
+const groupValueCache = new PlanningCache<Aggregation, ReadonlyMap<number, Expression>>();
+
 /** Returns the input expression behind an output column, if it has one value in each group. */
-function valueOfGroup({ child, columns, groupBy, aggregates }: Aggregation, uid: number): Expression | undefined {
-  const group = groupBy[positionOf(columns, uid)];
-  if (group !== undefined) return group;
-  const call = aggregates.find((candidate) => candidate.uid === uid)?.descriptor;
-  const [value] = call?.name === 'any_value' ? call.args : [];
-  return value?.kind === 'column' && dependentColumns(child)(groupBy).has(value.index) ? value : undefined;
+function valueOfGroup(plan: Aggregation, uid: number): Expression | undefined {
+  return plan.groupBy[positionOf(plan.columns, uid)] ?? memoized(groupValueCache, plan, determinedAnyValues).get(uid);
+}
+
+function determinedAnyValues({ child, groupBy, aggregates }: Aggregation): ReadonlyMap<number, Expression> {
+  const values = new Map<number, Expression>();
+  let determined: ReadonlySet<number> | undefined;
+  for (const { uid, descriptor } of aggregates) {
+    const [value] = descriptor.name === 'any_value' ? descriptor.args : [];
+    if (value?.kind !== 'column') continue;
+    determined ??= dependentColumns(child)(groupBy);
+    if (determined.has(value.index)) values.set(uid, value);
+  }
+  return values;
 }

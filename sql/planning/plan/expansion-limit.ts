@@ -4,7 +4,7 @@
  * and those passes do not yield the event loop.
  */
 
-import { flatMap } from '../../../base/index.ts';
+import { flatMap, type Steps } from '../../../base/index.ts';
 import { type Expression, sqlErrors } from '../../../engine/index.ts';
 import { nestingTooDeep } from '../../../parser/index.ts';
 import { childrenOf, type LogicalPlan } from './logical-plan.ts';
@@ -16,6 +16,8 @@ const MAX_EXPANSION_FACTOR = 64;
 const MAX_QUERY_EXPANSIONS = 1 << 15;
 /** A view counts as several queries, because it is parsed and bound at each reference. */
 const VIEW_EXPANSION_WEIGHT = 8;
+/** The maximum number of expression nodes that such references add. */
+const MAX_REPEATED_NODES = 1 << 18;
 /** Smaller expressions are cheaper to count again than to cache. */
 const MIN_NODES_TO_CACHE = 32;
 
@@ -24,6 +26,10 @@ const MIN_NODES_TO_CACHE = 32;
  * the most columns, or 512 tables of 64 columns.
  */
 const MAX_JOINED_COLUMNS = 1 << 23;
+
+const MAX_SMALL_NODES = 192;
+/** A join or a query block costs the optimizer as much as so many expression nodes. */
+const NODES_PER_JOIN = 24;
 
 const nodeCountCache = new WeakMap<Expression, number>();
 
@@ -43,17 +49,39 @@ export class ExpansionBudget {
   #writtenNodeCount = 0;
   #namedQueryCount = 0;
   #repeatedQueryCount = 0;
+  #joinAndBlockCount = 0;
   #joinedColumnCount = 0;
+  #repeatedNodeCount = 0;
+  #repetitionDepth = 0;
+  #boundDefinitions: Set<object> | undefined;
 
   get namedQueryCount(): number {
     return this.#namedQueryCount;
+  }
+
+  /** Whether so little has been bound that optimizing it needs no pauses, which would cost more than they are worth. */
+  get isSmall(): boolean {
+    return this.#writtenNodeCount + NODES_PER_JOIN * this.#joinAndBlockCount < MAX_SMALL_NODES;
   }
 
   /** Accounts for one AST node that was bound to `bound`, and returns `bound`. */
   expression(bound: Expression): Expression {
     if (nodeCount(bound) > MAX_EXPRESSION_NODES + MAX_EXPANSION_FACTOR * ++this.#writtenNodeCount)
       throw nestingTooDeep();
+    if (this.#repetitionDepth > 0 && ++this.#repeatedNodeCount > MAX_REPEATED_NODES) throw nestingTooDeep();
     return bound;
+  }
+
+  /** Runs the steps that bind a view or a CTE, whose expressions count as repeated from the second time on. */
+  *definition<T>(definition: object, bind: Steps<T>): Steps<T> {
+    const repetitions = this.#boundDefinitions?.has(definition) === true ? 1 : 0;
+    (this.#boundDefinitions ??= new Set()).add(definition);
+    this.#repetitionDepth += repetitions;
+    try {
+      return yield* bind;
+    } finally {
+      this.#repetitionDepth -= repetitions;
+    }
   }
 
   /** Accounts for a name that expands to `queries` queries. */
@@ -63,8 +91,14 @@ export class ExpansionBudget {
     if (this.#repeatedQueryCount > MAX_QUERY_EXPANSIONS) throw nestingTooDeep();
   }
 
+  /** Accounts for a query block, which may have no expression. */
+  query(): void {
+    this.#joinAndBlockCount++;
+  }
+
   /** Accounts for a join, and returns it. Throws 1116. */
   join<Bound extends { readonly plan: LogicalPlan }>(bound: Bound): Bound {
+    this.#joinAndBlockCount++;
     this.#joinedColumnCount += bound.plan.columns.length;
     if (this.#joinedColumnCount > MAX_JOINED_COLUMNS) throw sqlErrors.tooManyJoinedColumns();
     return bound;

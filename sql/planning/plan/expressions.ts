@@ -56,6 +56,19 @@ export function uidsOf(columns: readonly PlanColumn[]): Set<number> {
   return uids;
 }
 
+const MAX_COPIED_UIDS = 256;
+
+/** Like `uidsOf`, but may leave out the columns that the expressions do not read, which is faster for a wide join. */
+export function uidsReadBy(
+  columns: readonly PlanColumn[],
+  expressions: readonly Expression[],
+  more?: readonly Expression[],
+): Set<number> {
+  if (columns.length <= MAX_COPIED_UIDS) return uidsOf(columns);
+  const read = columnUidsOfAll(expressions, columnUidsOfAll(more ?? []));
+  return read.size === 0 ? read : uidsOf(columns.filter(({ uid }) => read.has(uid)));
+}
+
 /** True when every column of the expression is in `uids`. */
 export function readsOnlyColumns(expression: Expression, uids: ReadonlySet<number>): boolean {
   if (expression.kind === 'column') return uids.has(expression.index);

@@ -3,7 +3,7 @@
  * A WeakMap would need no such scope, but each of its entries costs more than most of these values take to compute.
  */
 
-import type { Steps } from '../../../base/index.ts';
+import { runToCompletion, type Steps } from '../../../base/index.ts';
 
 /** The entries of each cache, by its number. */
 type Scope = (Map<object, unknown> | undefined)[];
@@ -27,12 +27,13 @@ export class PlanningCache<Node extends object, Value> {
   }
 }
 
-/** Runs steps with caches of their own, since other statements are planned between them. */
-export function* withPlanningCaches<T>(steps: Steps<T>): Steps<T> {
+/** Runs steps with caches of their own, since other statements are planned between them, unless they run as one step. */
+export function* withPlanningCaches<T>(steps: Steps<T>, { isOneStep = false }): Steps<T> {
   const own = scope;
   for (;;) {
     scope = own;
     try {
+      if (isOneStep) return runToCompletion(steps);
       const next = steps.next();
       if (next.done === true) return next.value;
     } finally {

@@ -252,10 +252,22 @@ export class StatementDispatcher implements StatementRunner {
 
   /** COM_STMT_PREPARE. The prepared statement keeps a reference to `text`. */
   prepare(text: Buffer, options?: PrepareOptions): ValueOrPromise<PreparedStatementInfo> {
+    const { plans, server, state } = this.#session;
+    state.startDiagnostics();
+    if (text.length < LONG_STATEMENT_BYTES)
+      return this.#describe(this.parsePrepared(text, options?.maxParameters), options);
+    server.runningStatementMemory.checkHeapForSql(text.length);
+    const [statements, parsing] = [new StatementText(text), plans.parseOptions];
+    return chain(
+      server.runningStatementMemory.parseAlone(() => plans.runSteps(statements.nextInSteps(0, parsing))),
+      (parsed) =>
+        this.#describe(this.parsePrepared(text, options?.maxParameters, statements.only(parsed, parsing)), options),
+    );
+  }
+
+  #describe(prepared: CachedPreparedStatement, options?: PrepareOptions): ValueOrPromise<PreparedStatementInfo> {
     const session = this.#session;
     const { server, state } = session;
-    state.startDiagnostics();
-    const prepared = this.parsePrepared(text, options?.maxParameters);
     if (options?.followsSession === true) prepared.settings = undefined;
     const described = server.runningStatementMemory.withMemoryCharged(prepared.memoryBytes, () =>
       chain(this.#yieldAfterParsing(prepared.statement), () => describePrepared(session, prepared.text)),
@@ -268,13 +280,13 @@ export class StatementDispatcher implements StatementRunner {
     }));
   }
 
-  parsePrepared(text: Buffer, maxParameters = MAX_PARAMETERS): CachedPreparedStatement {
+  parsePrepared(text: Buffer, maxParameters = MAX_PARAMETERS, parsed?: MeasuredStatement): CachedPreparedStatement {
     const { login, planner, plans, server, state } = this.#session;
     server.runningStatementMemory.checkHeapForSql(text.length);
     // Temporary tables can shadow table names, so a session that has any does not share texts.
     const settings = plans.temporary === undefined ? state.planning.settings : undefined;
     const prepared = new CachedPreparedStatement(
-      server.preparedTexts.get(text, plans.parseOptions, settings),
+      server.preparedTexts.get(text, plans.parseOptions, settings, parsed),
       state.planning.settings,
     );
     if (prepared.parameterCount > maxParameters) throw sqlErrors.psManyParam();

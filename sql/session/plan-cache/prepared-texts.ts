@@ -58,14 +58,19 @@ export class PreparedTextCache {
 
   /**
    * Returns the cached text, or parses it. Without `settings`, the text is private to the caller. A new text is cached
-   * only once it is opened. Throws the parser's errors.
+   * only once it is opened. `ahead` is the text if it has been parsed already. Throws the parser's errors.
    */
-  get(source: Buffer, parsing: ParseOptions, settings: PlanSettings | undefined): PreparedText {
+  get(
+    source: Buffer,
+    parsing: ParseOptions,
+    settings: PlanSettings | undefined,
+    ahead?: MeasuredStatement,
+  ): PreparedText {
     const mayShare = settings !== undefined && source.length <= MAX_SHARED_STATEMENT_BYTES;
     const key = mayShare ? `${settings.id} ${source.toString('latin1')}` : undefined;
     const known = key === undefined ? undefined : this.#byKey.get(key);
     if (known !== undefined && known.memoryBytes <= (parsing.maxMemoryBytes ?? Infinity)) return known;
-    const parsed = parseWithMemorySize(source, parsing);
+    const parsed = ahead ?? parseWithMemorySize(source, parsing);
     return new PreparedText(this, source, parsing, parsed, SHARED_KINDS.has(parsed.statement.kind) ? key : undefined);
   }
 

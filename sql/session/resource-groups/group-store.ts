@@ -105,7 +105,8 @@ export class ResourceGroupStore {
       const key = groupKey(name);
       const others = records.groups.filter((group) => groupKey(group.name) !== key);
       const group = edit(records.groups.find((each) => !others.includes(each)) ?? this.#builtInGroup(key));
-      if (group !== undefined && others.length >= MAX_RESOURCE_GROUPS) throw sqlErrors.outOfResources();
+      if (group !== undefined && others.length >= MAX_RESOURCE_GROUPS)
+        throw sqlErrors.tooMany('resource groups', MAX_RESOURCE_GROUPS);
       return { ...records, groups: group === undefined ? others : [...others, group] };
     });
   }
@@ -119,7 +120,7 @@ export class ResourceGroupStore {
     let id = 0;
     await this.#edit((records) => {
       const current = records.watches.filter(({ endsMs }) => endsMs === undefined || endsMs > watch.startedMs);
-      if (current.length >= MAX_RUNAWAY_WATCHES) throw sqlErrors.outOfResources();
+      if (current.length >= MAX_RUNAWAY_WATCHES) throw sqlErrors.tooMany('query watches', MAX_RUNAWAY_WATCHES);
       const isSame = (each: RunawayWatch): boolean => each.group === watch.group && each.text === watch.text;
       id = Math.max(0, ...records.watches.map((each) => each.id)) + 1;
       return { ...records, watches: [...current.filter((each) => !isSame(each)), { id, ...watch }] };

@@ -35,7 +35,7 @@ export class OpenHandlers {
   open(name: string, database: string, table: TableInfo): void {
     const key = name.toLowerCase();
     if (this.#tables.has(key)) throw sqlErrors.nonUniqTable(name);
-    if (this.#tables.size >= MAX_HANDLERS) throw sqlErrors.outOfResources();
+    if (this.#tables.size >= MAX_HANDLERS) throw sqlErrors.tooMany('open handlers', MAX_HANDLERS);
     this.#tables.set(key, { database, table, order: undefined, indexId: undefined, position: 'start' });
   }
 

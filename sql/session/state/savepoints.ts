@@ -26,7 +26,8 @@ export class Savepoints {
   add(savepoint: Savepoint): void {
     const at = this.#find(savepoint.name);
     if (at >= 0) this.#savepoints.splice(at, 1);
-    if (this.#savepoints.length >= MAX_SAVEPOINTS) throw sqlErrors.tooManySavepoints(MAX_SAVEPOINTS);
+    if (this.#savepoints.length >= MAX_SAVEPOINTS)
+      throw sqlErrors.tooMany('savepoints in the transaction', MAX_SAVEPOINTS);
     this.#savepoints.push({ ...savepoint, name: savepoint.name.toLowerCase() });
   }
 

@@ -38,9 +38,11 @@ export interface EvaluatingSession extends FrameHost {
   readonly server: Pick<ServerContext, 'memory' | 'statementMemoryBytes'>;
 }
 
-const MIN_LONG_CALL_MICROS = 20;
-/** Several calls on long values that take this long without a yield count as one long call. */
-const MAX_LONG_VALUE_MICROS = 300_000;
+/** One call on so many characters takes about a tenth of a second, and needs much memory. */
+const LONG_CALL_WORK = 4 * 1024 * 1024;
+/** So many calls with this much work between two yields count as one long call. */
+const MANY_CALLS = 16;
+const MANY_CALLS_WORK = 16 * 1024 * 1024;
 
 export class StatementEvaluation extends StatementFrame implements EvaluationContext {
   readonly statementKind: StatementKind;
@@ -56,8 +58,8 @@ export class StatementEvaluation extends StatementFrame implements EvaluationCon
   readonly #session: EvaluatingSession;
   #statementTimeMicros = -1;
   #spill: StatementSpill | undefined;
-  /** The time of the calls on long values in the time slice `slice`, and the end of the last one. */
-  #longValueWork: { readonly slice: number; micros: number; endMicros: number } | undefined;
+  /** The calls on long values in the time slice `slice`. */
+  #longValues: { readonly slice: number; work: number; calls: number } | undefined;
 
   constructor(
     session: EvaluatingSession,
@@ -162,21 +164,13 @@ export class StatementEvaluation extends StatementFrame implements EvaluationCon
     return this.#spill;
   }
 
-  beforeCallOnHugeValue(): void {
-    if (this.hasLargeHelper) this.beforeLongCall();
-  }
-
-  afterCallOnLongValues(startMicros: number): void {
-    const nowMicros = this.currentMicros();
-    if (nowMicros - startMicros < MIN_LONG_CALL_MICROS) return;
-    if (this.#longValueWork?.slice !== this.timeSlices)
-      this.#longValueWork = { slice: this.timeSlices, micros: 0, endMicros: 0 };
-    const work = this.#longValueWork;
-    // The calls among its arguments have been counted already.
-    work.micros += nowMicros - Math.max(startMicros, work.endMicros);
-    work.endMicros = nowMicros;
+  beforeCallOnLongValue(work: number): void {
     this.checkInterrupted();
-    if (work.micros >= MAX_LONG_VALUE_MICROS && work.micros > 2 * (nowMicros - startMicros)) this.beforeLongCall();
+    if (this.#longValues?.slice !== this.timeSlices) this.#longValues = { slice: this.timeSlices, work: 0, calls: 0 };
+    const total = this.#longValues;
+    total.work += work;
+    const areMany = ++total.calls >= MANY_CALLS && total.work >= MANY_CALLS_WORK;
+    if (areMany || (work >= LONG_CALL_WORK && this.hasLargeHelper)) this.beforeLongCall();
   }
 
   beforeLongCall(step?: ResumableCallStep): void {

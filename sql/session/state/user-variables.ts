@@ -31,7 +31,8 @@ export class UserVariables {
 
   set(name: string, value: TypedValue): void {
     const key = name.toLowerCase();
-    if (!this.values.has(key) && this.values.size >= MAX_USER_VARIABLES) throw sqlErrors.outOfResources();
+    if (!this.values.has(key) && this.values.size >= MAX_USER_VARIABLES)
+      throw sqlErrors.tooMany('user variables', MAX_USER_VARIABLES);
     this.#trackValueMemory(key, value);
     if (!this.#replacedVariables.has(key)) this.#replacedVariables.set(key, this.values.get(key));
     this.values.set(

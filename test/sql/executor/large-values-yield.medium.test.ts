@@ -44,7 +44,7 @@ async function runYielding(text: string): Promise<void> {
 
 test('a long list is parsed in steps to the same tree', () => {
   const text = `SELECT (a, b) IN (${listOf(9000, (i) => `(-${i}, 'x')`)}, (1 + 1, NULL), (2, 3)), c IN (1, (2), 'a' 'b', 3)`;
-  const steps = () => new StatementText(text).nextInSteps(0, {});
+  const steps = () => new StatementText(text).nextInSteps(0, { passesPlainRows: true });
   assert.ok([...steps()].length >= 20);
   assert.deepEqual(runToCompletion(steps()).statement, parse(text));
 });

@@ -7,6 +7,7 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import type { Connection } from 'mysql2/promise';
 import { type Env, realEnv } from '../../../base/index.ts';
+import { list } from '../../scaling/shape.ts';
 import { rowsOf, type SqlServer, startSqlServer } from './sql-server.ts';
 
 const LONG = `/* ${'.'.repeat(70_000)} */`;
@@ -84,19 +85,35 @@ test('a write updates an index that was added while the write was being planned'
 test('a short statement also pauses while it is planned, and KILL QUERY ends it there', async () => {
   await client.query('CREATE TABLE k (id INT PRIMARY KEY)');
   // Planning would fail if it went on to the unknown column.
-  const query = 'SELECT unknown FROM k, k k2';
+  const query = `SELECT unknown FROM ${list(10, 'k k#')}`;
   const kill = `KILL QUERY ${client.threadId}`;
-  await assert.rejects(beside(kill, () => client.query(query)), { errno: 1317 });
-  await assert.rejects(beside(kill, () => client.prepare(query)), { errno: 1317 });
+  await assert.rejects(
+    beside(kill, () => client.query(query)),
+    { errno: 1317 },
+  );
+  await assert.rejects(
+    beside(kill, () => client.prepare(query)),
+    { errno: 1317 },
+  );
   await assert.rejects(client.query(query), { errno: 1054 });
 });
 
 test('the time limit of a query ends its planning', async () => {
   await client.query('CREATE TABLE l (id INT PRIMARY KEY)');
-  const hinted = 'SELECT /*+ MAX_EXECUTION_TIME(20) */ unknown FROM l, l l2';
-  await assert.rejects(beside('DO 1', () => client.query(hinted)), { errno: 3024 });
+  const tables = list(10, 'l l#');
+  const hinted = `SELECT /*+ MAX_EXECUTION_TIME(20) */ unknown FROM ${tables}`;
+  await assert.rejects(
+    beside('DO 1', () => client.query(hinted)),
+    { errno: 3024 },
+  );
   await client.query('SET max_execution_time = 20');
-  await assert.rejects(beside('DO 1', () => client.query('SELECT unknown FROM l, l l2')), { errno: 3024 });
-  await assert.rejects(beside('DO 1', () => client.query('UPDATE l, l l2 SET unknown = 1')), { errno: 1054 });
+  await assert.rejects(
+    beside('DO 1', () => client.query(`SELECT unknown FROM ${tables}`)),
+    { errno: 3024 },
+  );
+  await assert.rejects(
+    beside('DO 1', () => client.query(`UPDATE ${tables} SET unknown = 1`)),
+    { errno: 1054 },
+  );
   await client.query('SET max_execution_time = 0');
 });

@@ -6,6 +6,7 @@
 import { type ColumnInfo, sqlErrors, type TableInfo } from '../../../../engine/index.ts';
 import type * as ddl from '../../../../parser/index.ts';
 import { parse } from '../../../../parser/index.ts';
+import { findById } from '../../../schema/find-named.ts';
 import { reportUnreplicable } from '../../../statement/compatibility.ts';
 import type { DdlContext } from '../ddl-context.ts';
 
@@ -52,7 +53,7 @@ export function checkGeneratedKeyChange(context: DdlContext, before: TableInfo, 
       'existing primary key drop without adding a new primary key. In @@sql_generate_invisible_primary_key=ON mode table should have a primary key. Please add a new primary key to be able to drop existing primary key.',
     );
   const key = generatedKeyOf(before);
-  const kept = after.columns.find(({ id }) => id === key?.id);
+  const kept = findById(after.columns, key?.id);
   if (kept === undefined || context.statement.replicatedStep !== undefined) return;
   const [part, ...others] = after.indexes.find(({ primary }) => primary)?.columns ?? [];
   if (part?.columnOffset !== kept.offset || others.length > 0)

@@ -14,7 +14,7 @@ import { shoalOnlySyntaxError } from './shoal-only-syntax.ts';
 
 /** A replica knows the statement's time and time zone, but no variables. */
 function isSameOnReplica(expression: ast.Expression): boolean {
-  return [...treeNodes(expression)].every((node) => {
+  return treeNodes(expression).every((node) => {
     const { kind } = node;
     if (kind === 'call') return (node as ast.FunctionCall).name === 'now';
     return kind === undefined || isLiteralKind(kind) || kind === 'binary' || kind === 'date-arithmetic';

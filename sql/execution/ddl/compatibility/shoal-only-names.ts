@@ -47,7 +47,7 @@ const VARIABLES = words(`allow_auto_random_explicit_insert binlog_mariadb binlog
  */
 export function shoalOnlyNameError(root: ast.Statement, currentDatabase: string | null): SqlError | undefined {
   if (root.kind === 'create-view') return viewNameError(root, currentDatabase ?? '');
-  const nodes = [...treeNodes(root)];
+  const nodes = treeNodes(root);
   for (const node of nodes) {
     const { schema, name } = node as Partial<ast.TableName>;
     const isTableName = node.kind === undefined && schema?.name?.toLowerCase() === 'information_schema';

@@ -5,6 +5,7 @@
 
 import { type ColumnInfo, type SqlError, sqlErrors, type TableInfo } from '../../../../engine/index.ts';
 import type * as ddl from '../../../../parser/index.ts';
+import { findById } from '../../../schema/find-named.ts';
 import {
   isStrictlyCompatible,
   reportUnreplicable,
@@ -112,7 +113,7 @@ export function keptColumns(before: TableInfo, after: TableInfo): readonly KeptC
 }
 
 export function addedColumns(before: TableInfo, after: TableInfo): readonly ColumnInfo[] {
-  return after.columns.filter(({ id }) => before.columns.every((old) => old.id !== id));
+  return after.columns.filter(({ id }) => findById(before.columns, id) === undefined);
 }
 
 /**

@@ -92,6 +92,7 @@ function applyPartitionAction(
   };
   const builder = new PartitionBuilder(context, table, nextId);
   const define = (definitions: readonly ddl.PartitionDefinition[]): readonly PartitionInfo[] => {
+    if (definitions.length > MAX_PARTITIONS) throw sqlErrors.tooManyPartitions();
     const perPartition = partitions[0]?.subpartitions.length ?? 0;
     if (definitions.some(({ subpartitions: { length } }) => length > 0 && length !== perPartition)) {
       throw perPartition === 0 ? sqlErrors.subpartition() : sqlErrors.addPartitionSubpart();

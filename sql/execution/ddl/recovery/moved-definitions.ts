@@ -35,7 +35,7 @@ function qualifierOf(node: { readonly kind?: unknown }): ast.Identifier | undefi
 
 function replaceDatabaseQualifier(select: string, from: string, to: string): string {
   const source = Buffer.from(select);
-  const found = [...treeNodes(parse(source, {}))].filter((node) => qualifierOf(node)?.name === from);
+  const found = treeNodes(parse(source, {})).filter((node) => qualifierOf(node)?.name === from);
   const starts = new Set(found.map((node) => (node as ast.SourceSpan).start));
   const spellings = [quoteIdentifier(from), from].map((name) => Buffer.from(name));
   let [text, copied] = ['', 0];

@@ -5,7 +5,7 @@
  * deduplicated for this purpose if that avoids a table scan.
  */
 
-import { memoized, runToCompletion, type Steps, flatMap } from '../../../../base/index.ts';
+import { memoized, runToCompletion, type Steps } from '../../../../base/index.ts';
 import type { Expression } from '../../../../engine/index.ts';
 import { columnUidsOfAll } from '../../plan/expressions.ts';
 import { hasOneRowPerKey } from '../../plan/functional-dependency.ts';
@@ -35,6 +35,7 @@ const CANDIDATES_IN_LARGE_GROUPS = 3;
 
 /** Once the exhaustive searches for one plan have compared this many joins, its further groups are ordered greedily. */
 const MAX_EXHAUSTIVE_JOINS = 50_000;
+const SETS_PER_STEP = 16n;
 const comparedJoins = new PlanningCache<object, number>();
 
 export function reorderJoins(plan: LogicalPlan): LogicalPlan {
@@ -150,7 +151,8 @@ class JoinGroup {
 
   *#flattenJoins(plan: LogicalPlan): Steps<void> {
     if (!isReorderable(plan)) {
-      this.inputs.push({ plan: yield* reorderJoinsInSteps(plan), type: 'inner', conditions: [], needs: 0n });
+      const input = plan.kind === 'data-source' ? plan : yield* reorderJoinsInSteps(plan);
+      this.inputs.push({ plan: input, type: 'inner', conditions: [], needs: 0n });
       return;
     }
     yield* this.#flattenJoins(plan.left);
@@ -192,7 +194,7 @@ class JoinGroup {
         if (known === undefined || total < known.cost) states.set(all, { cost: total, make: () => joinOf(step) });
       }
       compared += extensions.length;
-      yield;
+      if (joined % SETS_PER_STEP === 0n) yield;
     }
     comparedJoins.set(JoinGroup, (comparedJoins.get(JoinGroup) ?? 0) + compared);
     return (states.get(whole) as PartialJoinOrder).make();
@@ -203,9 +205,13 @@ class JoinGroup {
     let [joined, { make }] = starts[0] as [bigint, PartialJoinOrder];
     let plan = make();
     const rowsOf = (at: number): number => estimateRows(this.inputs[at]!.plan);
-    const bySize = this.inputs.length > MAX_COMPARED_INPUTS ? [...this.inputs.keys()].sort((one, other) => rowsOf(one) - rowsOf(other)) : undefined;
+    const bySize =
+      this.inputs.length > MAX_COMPARED_INPUTS
+        ? [...this.inputs.keys()].sort((one, other) => rowsOf(one) - rowsOf(other))
+        : undefined;
     for (let count = 1; count < this.inputs.length; count++) {
-      const candidates = bySize === undefined ? preferConnected(this.#candidates(joined)) : this.#firstCandidates(joined, bySize);
+      const candidates =
+        bySize === undefined ? preferConnected(this.#candidates(joined)) : this.#firstCandidates(joined, bySize);
       const next = cheapest(candidates.map((candidate) => this.#extend(plan, candidate)))!;
       plan = joinOf(next.join);
       joined = next.all;
@@ -224,7 +230,7 @@ class JoinGroup {
   }
 
   #candidates(joined: bigint): readonly JoinCandidate[] {
-    return flatMap([...this.inputs.keys()], (next) => this.#candidate(joined, next) ?? []);
+    return this.inputs.map((_, next) => this.#candidate(joined, next)).filter((candidate) => candidate !== undefined);
   }
 
   /** Returns the first few of `inputs` that may be joined next. */
@@ -254,7 +260,9 @@ class JoinGroup {
     const step = { left, right, type, conditions };
     // The columns of an inner join do not matter for its estimate, and listing them would take longer than that.
     const estimate = (): number =>
-      estimateRows(type === 'inner' ? { kind: 'join', ...step, columns: [], straight: false } : joinOf(step));
+      estimateRows(
+        type === 'inner' ? { kind: 'join', type, left, right, columns: [], conditions, straight: false } : joinOf(step),
+      );
     const rows = memoized(this.#rowsByInputSet, all, estimate);
     const perLookup = memoized(this.#lookupCosts, `${next} ${between.join()}`, () => lookupCost(joinOf(step), 1));
     return { next, all, join: step, cost: stepCost(step, rows, perLookup), isConnected };

@@ -3,10 +3,10 @@
  * index scan may then read them.
  */
 
-import { positionOf } from '../../plan/column-positions.ts';
 import type { Expression } from '../../../../engine/index.ts';
+import { positionOf } from '../../plan/column-positions.ts';
 import { columnOf, isVolatile } from '../../plan/expressions.ts';
-import type { AggregateCall, DataSource, LogicalPlan, LooseScanGroups } from '../../plan/logical-plan.ts';
+import type { AggregateCall, LogicalPlan, LooseScanGroups } from '../../plan/logical-plan.ts';
 import { mapChildren } from '../../plan/plan-walk.ts';
 import { offsetOf } from '../access-path.ts';
 
@@ -27,6 +27,7 @@ function looseScanGroupsOf(
   groupBy: readonly Expression[],
   aggregates: readonly AggregateCall[],
 ): LooseScanGroups | undefined {
+  if (!isProjectedTable(input)) return undefined;
   const grouped = [...groupBy];
   const extremes: { readonly name: string; readonly offset: number | undefined }[] = [];
   for (const { descriptor } of aggregates) {
@@ -36,7 +37,7 @@ function looseScanGroupsOf(
     else return undefined;
   }
   const offsets = grouped.flatMap((expression) => tableColumnOffset(input, expression) ?? []);
-  if (offsets.length < grouped.length || sourceBelow(input) === undefined) return undefined;
+  if (offsets.length < grouped.length) return undefined;
   const others = extremes.filter(({ offset }) => offset === undefined || !offsets.includes(offset));
   if (others.length === 0) return { offsets, extremes: undefined };
   const offset = others[0]?.offset;
@@ -45,14 +46,15 @@ function looseScanGroupsOf(
   return { offsets, extremes: { offset, min: needs('min'), max: needs('max') } };
 }
 
-function sourceBelow(plan: LogicalPlan): DataSource | undefined {
-  return plan.kind === 'projection' ? sourceBelow(plan.child) : plan.kind === 'data-source' ? plan : undefined;
+function isProjectedTable(plan: LogicalPlan): boolean {
+  if (plan.kind !== 'projection') return plan.kind === 'data-source';
+  return isProjectedTable(plan.child) && !plan.expressions.some(isVolatile);
 }
 
 /** Returns the offset of the table column that the expression is, if only projections lie in between. */
 function tableColumnOffset(plan: LogicalPlan, expression: Expression | undefined): number | undefined {
   if (expression?.kind !== 'column') return undefined;
   if (plan.kind === 'data-source') return offsetOf(plan, expression.index);
-  if (plan.kind !== 'projection' || plan.expressions.some(isVolatile)) return undefined;
+  if (plan.kind !== 'projection') return undefined;
   return tableColumnOffset(plan.child, plan.expressions[positionOf(plan.columns, expression.index)]);
 }

@@ -22,6 +22,7 @@ import {
   sameTypedExpression,
   substituteColumns,
   uidsOf,
+  uidsReadBy,
 } from '../../plan/expressions.ts';
 import type {
   Aggregation,
@@ -165,8 +166,8 @@ function pushIntoJoin(plan: Join, conditions: readonly Expression[]): LogicalPla
 }
 
 function pushIntoInnerJoin(plan: Join, conditions: readonly Expression[]): LogicalPlan {
-  const left = uidsOf(plan.left.columns);
-  const right = uidsOf(plan.right.columns);
+  const left = uidsReadBy(plan.left.columns, plan.conditions, conditions);
+  const right = uidsReadBy(plan.right.columns, plan.conditions, conditions);
   const toLeft: Expression[] = [];
   const toRight: Expression[] = [];
   const between: Expression[] = [];
@@ -211,8 +212,8 @@ function withoutNullKeys(condition: Expression, between: readonly Expression[]):
 }
 
 function pushIntoLeftJoin(plan: Join, conditions: readonly Expression[]): LogicalPlan {
-  const left = uidsOf(plan.left.columns);
-  const right = uidsOf(plan.right.columns);
+  const left = uidsReadBy(plan.left.columns, plan.conditions, conditions);
+  const right = uidsReadBy(plan.right.columns, plan.conditions, conditions);
   const [toLeft, above] = partitionItems(conditions, readsOnlySide(left, right));
   const [toRight, on] = partitionItems(
     flatMap(plan.conditions, (condition) => conjuncts(condition)),
@@ -244,8 +245,8 @@ function transitiveConditions(
 }
 
 function pushIntoSemiJoin(plan: Join, conditions: readonly Expression[]): LogicalPlan {
-  const left = uidsOf(plan.left.columns);
-  const right = uidsOf(plan.right.columns);
+  const left = uidsReadBy(plan.left.columns, plan.conditions, conditions);
+  const right = uidsReadBy(plan.right.columns, plan.conditions, conditions);
   const [first, ...rest] = plan.conditions;
   const isNullAware = plan.type === 'null-aware-anti';
   const candidates = isNullAware ? rest : plan.conditions;
@@ -262,7 +263,7 @@ function pushIntoSemiJoin(plan: Join, conditions: readonly Expression[]): Logica
 }
 
 function pushIntoApply(plan: Apply, conditions: readonly Expression[]): LogicalPlan {
-  const left = uidsOf(plan.left.columns);
+  const left = uidsReadBy(plan.left.columns, conditions);
   const own = uidsOf(addedColumns(plan, plan.left));
   const [toLeft, above] = partitionItems(conditions, readsOnlySide(left, own));
   const pushed = mapChildren(plan, (child) => pushConditions(child, child === plan.left ? toLeft : []));

@@ -242,10 +242,12 @@ function authenticationOf(session: Session, given: UserSpecification, changes: C
   return account?.authentication ?? hashForSkippedAccount(session, newAccount(user, host), given);
 }
 
-function createUsers(session: SessionWith<'accounts'>, statement: CreateUser, changes: Changes): void {
-  const existing = skippedAccounts(session, statement, statement.ifNotExists);
+async function createUsers(session: SessionWith<'accounts'>, statement: CreateUser, changes: Changes): Promise<void> {
+  const existing = new Set(skippedAccounts(session, statement, statement.ifNotExists));
   for (const given of statement.users) {
-    if (existing.includes(given.account)) continue;
+    if (existing.has(given.account)) continue;
+    // Hashing a password takes milliseconds.
+    await session.planRunner.yieldIfDue();
     const { user, host } = resolveAccount(session, given.account);
     const identified = withFirstPassword(session, newAccount(user, host), given);
     const account = withPasswordInHistory(session, withOptions(identified, statement.options, changeTimeMs(session)));
@@ -258,6 +260,7 @@ function createUsers(session: SessionWith<'accounts'>, statement: CreateUser, ch
 async function alterUsers(session: SessionWith<'accounts'>, statement: AlterUser, changes: Changes): Promise<void> {
   skippedAccounts(session, statement, statement.ifExists);
   for (const given of statement.users) {
+    await session.planRunner.yieldIfDue();
     const key = keyOfAccount(session, given.account);
     const account = pendingAccount(session, changes, key);
     if (account === undefined) continue;

@@ -151,7 +151,7 @@ function selectOf({ source }: ast.Insert): ast.Select {
     throw sqlErrors.invalidBatch('supports INSERT and REPLACE only with a single SELECT … FROM');
   rejectWithOrderByOrLimit(source.query);
   const { distinct, groupBy, having, qualify, windows, items } = select;
-  const own = [...treeNodes(items, ({ kind }) => kind !== 'query')];
+  const own = treeNodes(items, ({ kind }) => kind !== 'query');
   const combinesRows = own.some(({ kind }) => kind === 'aggregate' || kind === 'window-function');
   if (distinct || combinesRows || windows.length > 0 || (groupBy ?? having ?? qualify) !== undefined)
     throw sqlErrors.invalidBatch('does not support DISTINCT, GROUP BY, HAVING, aggregates or window functions');

@@ -56,7 +56,7 @@ export function isSetByTrigger(
   const triggers = schema
     .triggersOf(table)
     .filter(({ trigger }) => trigger?.event === event && trigger.time === 'BEFORE');
-  const nodes = [...treeNodes(triggers.map((trigger) => parsedProgram(trigger).statement))];
+  const nodes = treeNodes(triggers.map((trigger) => parsedProgram(trigger).statement));
   const names = nodes.flatMap((each) => {
     const node = each as ast.SetAssignment | ast.CallStatement;
     if (node.kind === 'row-variable') return [node.column];
