@@ -75,6 +75,7 @@ export { leastResolvedTs } from './feed/subscribed-range.ts';
 export { clipRange, endOf, type KeyTree, newKeyTree, rangeContains } from './kv/key-tree.ts';
 export type { KvEngine, KvReader, WriteOperation } from './kv/kv-engine.ts';
 export { MemoryEngine } from './kv/memory-engine.ts';
+export { PAGE_BYTES, PageSizer } from './kv/page-size.ts';
 export { openLevelEngine } from './leveldb/level-engine.ts';
 export { listFileNames } from './leveldb/recovery/stored-files.ts';
 export type { RangeLock } from './mvcc/range-lock.ts';

@@ -28,6 +28,7 @@ import type {
 } from '../kv/kv-engine.ts';
 import { mergePage, type PendingPair, TOMBSTONE } from '../kv/merge-scan.ts';
 import type { PackedPage, PackedPairs } from '../kv/packed-pairs.ts';
+import { effectiveLimit, PAGE_BYTES } from '../kv/page-size.ts';
 import type { SortedBatch } from '../kv/sorted-batch.ts';
 import { TombstoneRanges } from '../kv/tombstone-ranges.ts';
 import type { CollectedPairs } from './entries.ts';
@@ -200,17 +201,22 @@ export class CachedEngine implements KvEngine, KvCache {
     return rangeContains(this.#range, key) ? this.#cache.lookup(key) : CACHE_MISS;
   }
 
-  scan(range: KeyRange, limit: number, reverse: boolean): ValueOrPromise<readonly KvPair[]> {
+  scan(
+    range: KeyRange,
+    limit: number,
+    reverse: boolean,
+    maxBytes = Number.POSITIVE_INFINITY,
+  ): ValueOrPromise<readonly KvPair[]> {
     if (limit <= 0 || (range.end !== undefined && range.end <= range.start)) return [];
-    if (!this.#isCacheable(range)) return this.#inner.scan(range, limit, reverse);
+    if (!this.#isCacheable(range)) return this.#inner.scan(range, limit, reverse, maxBytes);
     const cached = this.#collectPage('', range, limit, reverse);
     if (cached !== undefined) return cached.toPairs();
     this.#misses++;
-    const answer = this.#inner.scan(range, limit, reverse);
+    const answer = this.#inner.scan(range, limit, reverse, maxBytes);
     if (this.#shouldSkipCacheFill()) return answer;
     this.#missesSinceFill = 0;
     if (!(answer instanceof Promise)) {
-      this.#fillCache(range, answer, limit, reverse, []);
+      this.#fillCache(range, answer, effectiveLimit(answer, limit, maxBytes), reverse, []);
       return answer;
     }
     const fill: PendingCacheFill = { range, dirtyKeys: new Set(), isCancelled: false };
@@ -218,7 +224,14 @@ export class CachedEngine implements KvEngine, KvCache {
     return answer.then(
       (pairs) => {
         this.#pendingFills.delete(fill);
-        if (!fill.isCancelled) this.#fillCache(range, pairs, limit, reverse, this.#pairsWrittenDuringScan(fill));
+        if (!fill.isCancelled)
+          this.#fillCache(
+            range,
+            pairs,
+            effectiveLimit(pairs, limit, maxBytes),
+            reverse,
+            this.#pairsWrittenDuringScan(fill),
+          );
         return pairs;
       },
       (error: unknown) => {
@@ -306,7 +319,9 @@ export class CachedEngine implements KvEngine, KvCache {
     }
     if (cached.count < MIN_PAIRS_FOR_BATCHING || cached.hasLong) return undefined;
     this.#hits++;
-    return { pairs: cached.toPacked(), next: cached.count < limit ? undefined : nextKey(cached.lastKey) };
+    const pairs = cached.toPacked(PAGE_BYTES);
+    if (pairs.count < cached.count) return { pairs, next: nextKey(pairs.key(pairs.count - 1)) };
+    return { pairs, next: cached.count < limit ? undefined : nextKey(cached.lastKey) };
   }
 
   versions(key: Key): Iterable<Uint8Array | null> {

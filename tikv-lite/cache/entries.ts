@@ -95,10 +95,10 @@ export class CollectedPairs {
     return pairs;
   }
 
-  /** Requires that no entry is LONG. */
-  toPacked(): PackedPairs {
+  /** Requires that no entry is LONG. The result may end once it has `maxBytes`. */
+  toPacked(maxBytes = Number.POSITIVE_INFINITY): PackedPairs {
     const packed = new PackedPairs(this.count);
-    for (const { page, from, to } of this.#entrySpans) page.pack(from, to, packed);
+    for (const { page, from, to } of this.#entrySpans) if (packed.size < maxBytes) page.pack(from, to, packed);
     return packed;
   }
 }

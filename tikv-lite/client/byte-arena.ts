@@ -25,7 +25,8 @@ const EMPTY_READ_WINDOW: FileReadWindow = { offset: 0, bytes: new Uint8Array(0) 
 
 export class ByteArena {
   readonly #file: SpillFile | undefined;
-  readonly #quotaBytes: number;
+  /** Lowering it takes effect with the next block. */
+  quotaBytes: number;
   readonly #blocks: Block[] = [];
   /** Blocks before this one are in the file. */
   #spilledBlockCount = 0;
@@ -37,7 +38,7 @@ export class ByteArena {
 
   constructor(files?: TemporaryFiles, quotaBytes = Number.POSITIVE_INFINITY) {
     this.#file = files && new SpillFile(files);
-    this.#quotaBytes = quotaBytes;
+    this.quotaBytes = quotaBytes;
   }
 
   get memoryBytes(): number {
@@ -99,7 +100,7 @@ export class ByteArena {
 
   #spillOldest(): void {
     if (this.#file === undefined) return;
-    while (this.#memoryBytes > this.#quotaBytes && this.#spilledBlockCount < this.#blocks.length) {
+    while (this.#memoryBytes > this.quotaBytes && this.#spilledBlockCount < this.#blocks.length) {
       const block = this.#blocks[this.#spilledBlockCount++]!;
       const bytes = defined(block.bytes, 'a block goes to the file once');
       block.fileOffset = this.#file.append(bytes.subarray(0, block.usedBytes)).offset;

@@ -9,12 +9,13 @@
  */
 
 import { chain, isPromise, type KeyRange, reportIfBug, type ValueOrPromise } from '../../base/index.ts';
-import { type Batch, type SqlWarning, tableIdOfKey, tableRange } from '../../engine/index.ts';
+import { type Batch, batchBytes, type SqlWarning, tableIdOfKey, tableRange } from '../../engine/index.ts';
 import { type DagRequest, reducesRows } from '../coprocessor/dag.ts';
 import {
   FIRST_PAGE_ROWS,
   FIRST_REDUCING_PAGE_ROWS,
   MAX_PAGE_ROWS,
+  MAX_PREFETCHED_BYTES,
   MAX_REDUCING_PAGE_ROWS,
   STREAM_CONCURRENCY,
   TIKV_FIRST_PAGE_ROWS,
@@ -34,6 +35,7 @@ export interface RegionDagExecutor {
   evaluate(ranges: readonly KeyRange[]): DagStream;
   warn(warning: SqlWarning): void;
   examined(rows: number, bytes: number): void;
+  holds(bytes: number): void;
 }
 
 /** A response, and the ranges that remain to be read. */
@@ -65,6 +67,8 @@ export class RegionDagStream implements DagStream {
   readonly #isPerPartition: boolean;
   readonly #maxConcurrency: number;
   #concurrency: number;
+  /** The size of the last response, by which that of the prefetched ones is estimated. */
+  #replyBytes = 0;
   #isClosed = false;
 
   constructor(dag: DagRequest, ranges: readonly KeyRange[], regions: RegionDagExecutor, translated?: TikvDag) {
@@ -124,8 +128,9 @@ export class RegionDagStream implements DagStream {
 
   /** Prefetches from the following regions. Their errors surface when their pages are consumed. */
   async #prefetch(): Promise<void> {
-    while (this.#tasks.length < this.#concurrency && this.#remainingRanges.length > 0) await this.#createNextTask();
-    for (const task of this.#tasks.slice(1, this.#concurrency)) {
+    const concurrency = Math.min(this.#concurrency, 1 + Math.floor(MAX_PREFETCHED_BYTES / this.#replyBytes));
+    while (this.#tasks.length < concurrency && this.#remainingRanges.length > 0) await this.#createNextTask();
+    for (const task of this.#tasks.slice(1, concurrency)) {
       if (task.ahead !== undefined) continue;
       const page = Promise.resolve(this.#requestPage(task));
       page.catch(reportIfBug);
@@ -158,6 +163,8 @@ export class RegionDagStream implements DagStream {
     for (const warning of reply.warnings) this.#regions.warn(warning);
     if (reply.kind === 'failed') throw reply.error;
     if (reply.examined !== undefined) this.#regions.examined(reply.examined.rows, reply.examined.bytes);
+    this.#replyBytes = reply.batches.reduce((bytes, batch) => bytes + batchBytes(batch), 0);
+    this.#regions.holds(this.#replyBytes * (1 + this.#tasks.filter(({ ahead }) => ahead !== undefined).length));
     this.#batches = reply.batches;
     this.#nextBatchIndex = 0;
     task.ranges = rest;

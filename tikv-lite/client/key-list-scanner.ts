@@ -1,11 +1,12 @@
 /** Reads lists of whole keys with batch gets whose results are limited in size. */
 
 import { chain, isPromise, type Key, type KeyRange, type KvPair, type ValueOrPromise } from '../../base/index.ts';
+import { PAGE_BYTES, PageSizer } from '../kv/page-size.ts';
 import { BatchTooLargeError, type Reader, type Scanner } from './storage.ts';
 
-/** The size that a batch of wide rows should have. A batch get of twice this size is repeated with fewer keys. */
-export const BATCH_BYTES = 4 << 20;
-export const MAX_BATCH_BYTES = 2 * BATCH_BYTES;
+/** The size that a batch of wide rows should have. A batch get above the maximum is repeated with fewer keys. */
+export const BATCH_BYTES = 1.5 * PAGE_BYTES;
+export const MAX_BATCH_BYTES = 4 * PAGE_BYTES;
 
 type BatchReader = Pick<Reader, 'batchGet'>;
 
@@ -13,7 +14,12 @@ type BatchReader = Pick<Reader, 'batchGet'>;
 export class KeyQueue {
   #keys: readonly Key[] = [];
   #nextIndex = 0;
-  #maxBatchKeys = Number.POSITIVE_INFINITY;
+  readonly #sizer: PageSizer;
+
+  /** Queues that read the same table may share `sizer`. */
+  constructor(sizer = new PageSizer(BATCH_BYTES)) {
+    this.#sizer = sizer;
+  }
 
   get isEmpty(): boolean {
     return this.#nextIndex >= this.#keys.length;
@@ -32,16 +38,20 @@ export class KeyQueue {
 
   /** Removes at least one key, and returns the pairs of the removed keys that exist, in order. */
   read(reader: BatchReader): ValueOrPromise<readonly KvPair[]> {
-    const isAll = this.#nextIndex === 0 && this.#keys.length <= this.#maxBatchKeys;
-    const keys = isAll ? this.#keys : this.#keys.slice(this.#nextIndex, this.#nextIndex + this.#maxBatchKeys);
+    return this.#readKeys(reader, this.#sizer.limit(this.#keys.length));
+  }
+
+  #readKeys(reader: BatchReader, count: number): ValueOrPromise<readonly KvPair[]> {
+    const isAll = this.#nextIndex === 0 && count === this.#keys.length;
+    const keys = isAll ? this.#keys : this.#keys.slice(this.#nextIndex, this.#nextIndex + count);
     const found = reader.batchGet(keys, MAX_BATCH_BYTES);
     if (!isPromise(found)) return this.#collectFoundPairs(keys, found);
     return found.then(
       (late) => this.#collectFoundPairs(keys, late),
       (error: unknown) => {
         if (!(error instanceof BatchTooLargeError)) throw error;
-        this.#maxBatchKeys = keysPerBatch(error.bytesPerKey, keys.length >> 1);
-        return this.read(reader);
+        this.#sizer.record(1, error.bytesPerKey);
+        return this.#readKeys(reader, this.#sizer.limit(keys.length >> 1));
       },
     );
   }
@@ -56,24 +66,21 @@ export class KeyQueue {
       bytes += value.length;
     }
     this.#nextIndex += keys.length;
-    if (keys.length === this.#maxBatchKeys) this.#maxBatchKeys = keysPerBatch(bytes / keys.length, 2 * keys.length);
+    this.#sizer.record(pairs.length, bytes);
     return pairs;
   }
-}
-
-function keysPerBatch(bytesPerKey: number, atMost: number): number {
-  return Math.max(1, Math.min(atMost, Math.floor(BATCH_BYTES / bytesPerKey)));
 }
 
 /** Reads a list of keys through the interface of a range scan. */
 export class KeyListScanner implements Scanner {
   readonly #reader: BatchReader;
   readonly #ranges: readonly KeyRange[];
-  readonly #queue = new KeyQueue();
+  readonly #queue: KeyQueue;
   #nextIndex = 0;
 
   /** Each range starts at a whole key and holds no other. */
-  constructor(reader: BatchReader, ranges: readonly KeyRange[]) {
+  constructor(reader: BatchReader, ranges: readonly KeyRange[], sizer?: PageSizer) {
+    this.#queue = new KeyQueue(sizer);
     this.#reader = reader;
     this.#ranges = ranges;
   }

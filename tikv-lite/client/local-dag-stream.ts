@@ -22,8 +22,10 @@ export class LocalDagStream implements DagStream {
     const { reverse } = dag.scan;
     const source: PairSource = known === undefined ? scannerOf(reader, ranges, reverse) : pageSource(known, reverse);
     const counted = (page: SourcePage): SourcePage => {
-      if (page instanceof PackedPairs) request.examined?.(page.count, packedRowsBytes(page));
-      else request.examined?.(page.length, bytesOfPairs(page));
+      const isPacked = page instanceof PackedPairs;
+      const bytes = isPacked ? packedRowsBytes(page) : bytesOfPairs(page);
+      request.examined?.(isPacked ? page.count : page.length, bytes);
+      request.holds?.(bytes);
       return page;
     };
     const next: PairSource['next'] = (maxPairs) => chain(source.next(maxPairs), counted);

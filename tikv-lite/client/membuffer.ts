@@ -38,6 +38,8 @@ export const MAX_ONE_PHASE_INSERTS = 49_152;
 const PACKING_THRESHOLD_BYTES = 16 << 20;
 /** The memory limit for packed values if spill files are available. */
 const MAX_UNSPILLED_VALUE_BYTES = 32 << 20;
+/** Values are reserved in steps of this size. A smaller buffer would gain nothing by spilling. */
+const RESERVATION_STEP_BYTES = 1 << 20;
 /** The bytes written between two checks of the memory that packed writes use. */
 const MEMORY_CHECK_INTERVAL_BYTES = 32 << 10;
 /** Marks of packed writes are greater than all others. */
@@ -63,6 +65,8 @@ export class Membuffer {
   #packed: PackedWrites | undefined;
   /** Packed writes are known to fit up to this size. */
   #nextMemoryCheckBytes = 0;
+  /** The size up to which the buffer need not ask for shared memory. */
+  #reservedBytes = RESERVATION_STEP_BYTES;
 
   constructor(maxBytes: number, spill?: WriteSpillOptions, largeWrites = PACKING_THRESHOLD_WRITES) {
     this.#maxBytes = maxBytes;
@@ -124,6 +128,8 @@ export class Membuffer {
     isInsert: boolean,
   ): PriorBufferedWrite | undefined {
     if (this.#packed === undefined && this.#exceedsPackingThreshold(value)) this.#convertToPackedWrites();
+    const wantedBytes = this.sizeBytes + this.#undoBytes + (value?.length ?? 0);
+    if (wantedBytes > this.#reservedBytes) this.#reserveOrSpill(wantedBytes);
     if (this.#packed !== undefined) return this.#writePacked(this.#packed, key, value, order, isInsert);
     const before = this.get(key);
     const mustNotExist = before === undefined ? isInsert : before.mustNotExist;
@@ -143,6 +149,17 @@ export class Membuffer {
     if (value !== null && value.length > this.#longestValueBytes) this.#longestValueBytes = value.length;
     this.#set(key, { value, mustNotExist, order, recordedAt });
     return before;
+  }
+
+  #reserveOrSpill(sizeBytes: number): void {
+    const { mayKeep, valueBytes = MAX_UNSPILLED_VALUE_BYTES } = this.#spill ?? {};
+    this.#reservedBytes = sizeBytes + RESERVATION_STEP_BYTES;
+    if (
+      mayKeep?.(this.#packed === undefined ? this.#reservedBytes : Math.min(this.#reservedBytes, valueBytes)) !== false
+    )
+      return;
+    if (this.#packed === undefined) this.#convertToPackedWrites();
+    this.#packed?.spillValues();
   }
 
   #exceedsPackingThreshold(next: Uint8Array | null): boolean {
@@ -258,6 +275,7 @@ export class Membuffer {
   #dropPacked(): void {
     void this.#packed?.close().catch(reportIfBug);
     this.#packed = undefined;
+    this.#reservedBytes = RESERVATION_STEP_BYTES;
   }
 
   clear(): void {

@@ -63,6 +63,11 @@ export class PackedWrites {
     this.#values = new ByteArena(files, quotaBytes);
   }
 
+  /** Keeps only the newest values in memory from now on. */
+  spillValues(): void {
+    this.#values.quotaBytes = 0;
+  }
+
   /** The number of keys with a write. */
   get size(): number {
     return this.#keys.count;

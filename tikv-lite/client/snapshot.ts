@@ -4,6 +4,7 @@
  */
 
 import {
+  bytesOfPairs,
   chain,
   isPromise,
   type Key,
@@ -18,12 +19,13 @@ import {
   type ValueOrPromise,
   type YieldPoint,
 } from '../../base/index.ts';
-import { type PackedRows, recordRange } from '../../engine/index.ts';
+import { type PackedRows, packedRowsBytes, recordRange } from '../../engine/index.ts';
 import type { SourcePage } from '../coprocessor/compile-dag.ts';
 import type { CoprocessorReply, TikvDag } from '../coprocessor/request.ts';
 import { type BorrowedPage, BorrowedPairs, type BorrowedRanges } from '../kv/borrowed-pairs.ts';
 import { type KeySet, keySetOf, splitKeySet } from '../kv/key-set.ts';
 import { clipRange, isWithin, rangeContains } from '../kv/key-tree.ts';
+import { PAGE_BYTES, PageSizer } from '../kv/page-size.ts';
 import type { LockInfo } from '../mvcc/lock.ts';
 import type { PackedScanPage } from '../mvcc/packed-page.ts';
 import { LockedRead, type ReadTs, readTsOf, type ScanPage } from '../mvcc/read.ts';
@@ -55,6 +57,8 @@ const MAX_CACHED_DAG_PAIRS = 256;
 const PRIORITY_WAIT_MS = 1;
 /** The number of concurrent batch gets per reader. */
 const PARALLEL_BATCHES = 8;
+/** The number of concurrent local reads of a batch get whose size is limited. */
+const MAX_PENDING_GETS = 16;
 
 export class SnapshotReader implements Snapshot {
   readonly #context: ClientContext;
@@ -120,20 +124,43 @@ export class SnapshotReader implements Snapshot {
     if (keys.length > 1 && (this.#prefersBatches || !this.#areLocal(keys)))
       return this.#batchGetRemotely(keys, maxBytes);
     const found = new Map<Key, Uint8Array>();
-    const cached = keys.length > 1 ? this.borrowKeys('', keys)?.toPairs() : undefined;
+    const cached = keys.length > 1 ? this.borrowKeys('', keys) : undefined;
     if (cached !== undefined) {
-      for (const { key, value } of cached) found.set(key, value);
+      if (cached.valueBytes > maxBytes) return Promise.reject(new BatchTooLargeError(cached.valueBytes / keys.length));
+      for (const { key, value } of cached.toPairs()) found.set(key, value);
       return found;
     }
-    let pending: ValueOrPromise<unknown>[] | undefined;
-    for (const key of keys) {
+    return this.#batchGetLocally(keys, maxBytes, found, 0, 0);
+  }
+
+  /** Continues at `keys[from]`. `found` has values of `foundBytes` so far. */
+  #batchGetLocally(
+    keys: readonly Key[],
+    maxBytes: number,
+    found: Map<Key, Uint8Array>,
+    from: number,
+    foundBytes: number,
+  ): ValueOrPromise<Map<Key, Uint8Array>> {
+    // The size of a value is unknown while it is being read.
+    const maxPending = maxBytes === Number.POSITIVE_INFINITY ? maxBytes : MAX_PENDING_GETS;
+    const pending: Promise<void>[] = [];
+    let [at, bytes] = [from, foundBytes];
+    const add = (key: Key, value: Uint8Array | undefined): void => {
+      if (value !== undefined) found.set(key, value);
+      bytes += value?.length ?? 0;
+    };
+    while (at < keys.length && bytes <= maxBytes && pending.length < maxPending) {
+      const key = keys[at++]!;
       const value = this.get(key);
       if (isPromise(value)) {
-        pending ??= [];
-        pending.push(suppressUnhandled(value.then((late) => late !== undefined && found.set(key, late))));
-      } else if (value !== undefined) found.set(key, value);
+        pending.push(value.then((late) => add(key, late)));
+        // If a later key throws, nobody awaits this one.
+        pending.at(-1)?.catch(reportIfBug);
+      } else add(key, value);
     }
-    return pending === undefined ? found : Promise.all(pending).then(() => found);
+    if (pending.length > 0)
+      return Promise.all(pending).then(() => this.#batchGetLocally(keys, maxBytes, found, at, bytes));
+    return bytes > maxBytes && keys.length > 1 ? Promise.reject(new BatchTooLargeError(bytes / at)) : found;
   }
 
   #areLocal(keys: readonly Key[]): boolean {
@@ -365,6 +392,7 @@ export class SnapshotReader implements Snapshot {
       evaluate,
       warn: (warning) => request.warn(warning),
       examined: (rows, bytes) => request.examined?.(rows, bytes),
+      holds: (bytes) => request.holds?.(bytes),
     };
     return new RegionDagStream(request.dag, request.ranges, regions, translated);
   }
@@ -528,6 +556,9 @@ export function getLatestWithRetries(
   return readWithRetries(context, read, first);
 }
 
+/** No page is prefetched after one of this size. It has a wide row, and the next would be as large. */
+const MAX_READ_AHEAD_BYTES = 2 * PAGE_BYTES;
+
 /** A prefetched page. */
 interface PrefetchedPage {
   readonly page: ValueOrPromise<ScanPage>;
@@ -544,6 +575,8 @@ class SnapshotScanner implements Scanner {
   /** The number of pairs left of the caller's limit hint. Pages do not read beyond it. */
   #expectedPairs: number;
   #prefetchedPage: PrefetchedPage | undefined;
+  /** The cache collects as many pairs as it is asked for, whatever their size. */
+  readonly #sizer = new PageSizer();
 
   constructor(snapshot: SnapshotReader, range: KeyRange, options: ScanOptions) {
     this.#snapshot = snapshot;
@@ -558,11 +591,9 @@ class SnapshotScanner implements Scanner {
     if (ahead !== undefined && ahead.limit <= maxPairs)
       return chain(ahead.page, (page) => this.#consumePage(page, maxPairs));
     for (let yieldPoint: YieldPoint | undefined; this.#remainingRange !== undefined;) {
-      const limit = this.#expectedPairs > 0 ? Math.min(maxPairs, this.#expectedPairs) : maxPairs;
-      const page = this.#snapshot.page(this.#remainingRange, limit, this.#reverse);
+      const page = this.#snapshot.page(this.#remainingRange, this.#pageLimit(maxPairs), this.#reverse);
       if (isPromise(page)) return chain(page, (late) => this.#consumePage(late, maxPairs));
-      this.#remainingRange = page.rest;
-      this.#expectedPairs -= page.pairs.length;
+      this.#advance(page.rest, page.pairs.length, bytesOfPairs(page.pairs));
       if (page.pairs.length > 0 || page.rest === undefined) return page.pairs;
       // Callers yield between the pages that they get. Among deleted keys they get none, so the scanner yields itself.
       yieldPoint ??= this.#snapshot.newYieldPoint();
@@ -574,11 +605,9 @@ class SnapshotScanner implements Scanner {
 
   nextBorrowed(maxPairs: number): BorrowedPairs | undefined {
     if (this.#remainingRange === undefined || this.#prefetchedPage !== undefined) return undefined;
-    const limit = this.#expectedPairs > 0 ? Math.min(maxPairs, this.#expectedPairs) : maxPairs;
-    const page = this.#snapshot.borrowPage(this.#remainingRange, limit, this.#reverse);
+    const page = this.#snapshot.borrowPage(this.#remainingRange, this.#pageLimit(maxPairs), this.#reverse);
     if (page === undefined) return undefined;
-    this.#remainingRange = page.rest;
-    this.#expectedPairs -= page.pairs.count;
+    this.#advance(page.rest, page.pairs.count, page.rest === undefined ? 0 : page.pairs.valueBytes);
     return page.pairs.count === 0 ? undefined : page.pairs;
   }
 
@@ -587,8 +616,7 @@ class SnapshotScanner implements Scanner {
     const asked = this.#snapshot.packedPage(this.#remainingRange, maxPairs);
     return chain(asked, (page) => {
       if (page === undefined) return undefined;
-      this.#remainingRange = page.rest;
-      this.#expectedPairs -= page.rows.count;
+      this.#advance(page.rest, page.rows.count, packedRowsBytes(page.rows));
       if (page.rows.count > 0) return page.rows;
       page.rows.release?.();
       // In memory, `next` skips many deleted keys just as fast, and yields while doing so.
@@ -596,12 +624,23 @@ class SnapshotScanner implements Scanner {
     });
   }
 
+  #pageLimit(maxPairs: number): number {
+    return this.#sizer.limit(this.#expectedPairs > 0 ? Math.min(maxPairs, this.#expectedPairs) : maxPairs);
+  }
+
+  #advance(rest: KeyRange | undefined, pairs: number, bytes: number): void {
+    this.#remainingRange = rest;
+    this.#expectedPairs -= pairs;
+    this.#sizer.record(pairs, bytes);
+  }
+
   #consumePage(page: ScanPage, maxPairs: number): ValueOrPromise<readonly KvPair[]> {
-    this.#remainingRange = page.rest;
-    this.#expectedPairs -= page.pairs.length;
+    const bytes = bytesOfPairs(page.pairs);
+    this.#advance(page.rest, page.pairs.length, bytes);
     if (page.pairs.length === 0) return this.next(maxPairs);
     // Large pages are not prefetched, because the caller will use `nextPacked`.
-    if (this.#expectedPairs < 0 && 2 * maxPairs < PACKED_PAIRS) this.#readAhead(maxPairs);
+    if (this.#expectedPairs < 0 && 2 * maxPairs < PACKED_PAIRS && bytes < MAX_READ_AHEAD_BYTES)
+      this.#readAhead(maxPairs);
     return page.pairs;
   }
 
@@ -669,7 +708,7 @@ class RemoteScanner implements Scanner {
       this.#expectedPairs -= page.pairs.length;
       this.#remainingRange = page.rest;
       this.#minPageSize = page.pairs.length > 0 ? 1 : Math.min(MAX_REMOTE_PAGE_PAIRS, this.#minPageSize * 8);
-      if (this.#expectedPairs > 0 && page.pairs.length > 0) {
+      if (this.#expectedPairs > 0 && page.pairs.length > 0 && bytesOfPairs(page.pairs) < MAX_READ_AHEAD_BYTES) {
         this.#pageSize = Math.min(MAX_REMOTE_PAGE_PAIRS, this.#pageSize * 2);
         this.#prefetchedPage = this.#requestPage(maxPairs);
         // The error surfaces when the page is consumed.

@@ -241,6 +241,8 @@ export interface WriteSpillOptions {
   readonly memoryBytes: number;
   /** The part of that for values, beyond which they spill. The default is 32 MB. */
   readonly valueBytes?: number;
+  /** Asks for memory that all transactions share, for values of this size in total. If it returns false, they spill. */
+  readonly mayKeep?: ((bytes: number) => boolean) | undefined;
 }
 
 /**
@@ -304,8 +306,8 @@ export interface Reader {
   readonly prefetcher?: Prefetcher | undefined;
   get(key: Key): ValueOrPromise<Uint8Array | undefined>;
   /**
-   * Returns only the keys that exist. With `maxBytes`, a reader of remote stores rejects with BatchTooLargeError instead of
-   * collecting more than that for several keys.
+   * Returns only the keys that exist. With `maxBytes`, it rejects with BatchTooLargeError instead of collecting more
+   * than that for several keys.
    */
   batchGet(keys: readonly Key[], maxBytes?: number): ValueOrPromise<Map<Key, Uint8Array>>;
   scan(range: KeyRange, options: ScanOptions): Scanner;
@@ -341,6 +343,8 @@ export interface DagSelect {
   warn(warning: SqlWarning): void;
   /** Called with the number and size of the rows examined. */
   examined?(rows: number, bytes: number): void;
+  /** Called with the size of the pages that the stream has in memory, before it returns their rows. It may throw. */
+  holds?(bytes: number): void;
 }
 
 /** Returns batches in key order, then null. Partial aggregates and sorted results come in region order. */

@@ -13,10 +13,12 @@ import {
   type ValueOrPromise,
 } from '../../base/index.ts';
 import type { BorrowedPairs, BorrowedRanges } from '../kv/borrowed-pairs.ts';
+import { PAGE_BYTES } from '../kv/page-size.ts';
 import type { RecordCount } from '../txn/region-service.ts';
 import type { Membuffer } from './membuffer.ts';
 import type { SnapshotReader } from './snapshot.ts';
 import type { DagSelect, DagStream, Reader, Scanner, ScanOptions } from './storage.ts';
+import { BatchTooLargeError } from './storage.ts';
 
 export class UnionReader implements Reader {
   protected readonly snapshot: SnapshotReader;
@@ -41,10 +43,14 @@ export class UnionReader implements Reader {
     if (this.buffer.size === 0) return this.snapshot.batchGet(keys, maxBytes);
     const own = new Map<Key, Uint8Array>();
     const others: Key[] = [];
+    let ownBytes = 0;
     for (const key of keys) {
       const write = this.buffer.get(key);
       if (write === undefined) others.push(key);
       else if (write.value !== null) own.set(key, write.value);
+      ownBytes += write?.value?.length ?? 0;
+      if (maxBytes !== undefined && ownBytes > maxBytes && keys.length > 1)
+        return Promise.reject(new BatchTooLargeError(ownBytes / own.size));
     }
     return chain(this.snapshot.batchGet(others, maxBytes), (found) => {
       for (const [key, value] of own) found.set(key, value);
@@ -103,6 +109,8 @@ class MergeScanner implements Scanner {
    * rows quickly.
    */
   #shadowedPairs = 0;
+  /** The size of the values in the page that is being filled. */
+  #mergedBytes = 0;
 
   constructor(snapshot: Scanner, own: Iterator<BufferedEntry>, first: BufferedEntry, reverse: boolean) {
     this.#snapshot = snapshot;
@@ -112,6 +120,7 @@ class MergeScanner implements Scanner {
   }
 
   next(maxPairs: number): ValueOrPromise<readonly KvPair[]> {
+    this.#mergedBytes = 0;
     return this.#fillMergedPairs([], maxPairs);
   }
 
@@ -124,7 +133,7 @@ class MergeScanner implements Scanner {
   }
 
   #fillMergedPairs(pairs: KvPair[], maxPairs: number): ValueOrPromise<readonly KvPair[]> {
-    while (pairs.length < maxPairs) {
+    while (pairs.length < maxPairs && this.#mergedBytes < PAGE_BYTES) {
       if (this.#indexInPage >= this.#page.length && !this.#isExhausted) {
         const page = this.#snapshot.next(Math.max(maxPairs, Math.min(this.#shadowedPairs, MAX_HIDDEN_PAGE)));
         if (isPromise(page)) {
@@ -155,6 +164,7 @@ class MergeScanner implements Scanner {
     if (isTheirsNearer) {
       this.#indexInPage++;
       pairs.push(theirs);
+      this.#mergedBytes += theirs.value.length;
       return true;
     }
     if (own === undefined) return false;
@@ -162,6 +172,7 @@ class MergeScanner implements Scanner {
     const { value } = own[1];
     if (value === null) this.#shadowedPairs++;
     else pairs.push({ key: own[0], value });
+    this.#mergedBytes += value?.length ?? 0;
     const following = this.#bufferedWrites.next();
     this.#nextBuffered = following.done === true ? undefined : following.value;
     return true;

@@ -18,6 +18,7 @@ import {
 } from '../../base/index.ts';
 import { type Batch, batchBytes, drainBatches, packedRowsBytes, SqlError } from '../../engine/index.ts';
 import { isSingleKey } from '../kv/key-tree.ts';
+import { PageSizer } from '../kv/page-size.ts';
 import type { PackedScanPage } from '../mvcc/packed-page.ts';
 import {
   type BatchRead,
@@ -87,6 +88,7 @@ class RegionSource implements PairSource {
   readonly #reverse: boolean;
   /** In scan order, the next one last. */
   readonly #remainingRanges: KeyRange[];
+  readonly #sizer = new PageSizer();
   #rowsLeft: number;
   #rowsSinceYield = 0;
   readonly examined = { rows: 0, bytes: 0 };
@@ -119,11 +121,15 @@ class RegionSource implements PairSource {
     return packed ?? this.#nextPairs(maxPairs);
   }
 
+  #pageLimit(maxPairs: number): number {
+    return this.#sizer.limit(Math.min(maxPairs, this.#rowsLeft));
+  }
+
   #nextPacked(maxPairs: number): Promise<SourcePage> | undefined {
     const range = this.#remainingRanges.at(-1);
     if (range === undefined || this.#isDone() || this.#leadingPointKeys(2).length > 0) return undefined;
     const { at, bypass } = this.#request;
-    const page = this.#region.scanPacked?.(range, at, Math.min(maxPairs, this.#rowsLeft), bypass);
+    const page = this.#region.scanPacked?.(range, at, this.#pageLimit(maxPairs), bypass);
     if (page === undefined) return undefined;
     return Promise.resolve(page).then((late): ValueOrPromise<SourcePage> => {
       if (late === undefined) return this.#nextPairs(maxPairs);
@@ -139,7 +145,7 @@ class RegionSource implements PairSource {
       const range = this.#remainingRanges.at(-1);
       if (range === undefined || this.#isDone()) return [];
       const { at, bypass } = this.#request;
-      const limit = Math.min(maxPairs, this.#rowsLeft);
+      const limit = this.#pageLimit(maxPairs);
       const keys = this.#leadingPointKeys(limit);
       if (keys.length > 1) {
         return chain(this.#region.batchGet(keys, at, bypass), (found) =>
@@ -201,6 +207,7 @@ class RegionSource implements PairSource {
   }
 
   #recordScannedRows(rows: number, bytes: number): void {
+    this.#sizer.record(rows, bytes);
     this.examined.rows += rows;
     this.examined.bytes += bytes;
   }

@@ -8,7 +8,7 @@ export const LARGE_SCAN_BATCH_ROWS = 1024;
 /** The number of scanned rows after which a request yields. */
 export const ROWS_PER_YIELD = 4096;
 /** The result size at which a response ends. */
-export const TARGET_REPLY_BYTES = 4 * 1024 * 1024;
+export const TARGET_REPLY_BYTES = 512 * 1024;
 /**
  * The memory for the groups and retained rows of one response. It ends above the first limit and fails above the
  * second.
@@ -28,6 +28,9 @@ export const MAX_REDUCING_PAGE_ROWS = 131_072;
 export const MAX_CACHED_DAGS = 64;
 /** The number of regions that one stream queries concurrently. */
 export const STREAM_CONCURRENCY = 8;
+
+/** Once a response has shown their size, a stream prefetches only as many as fit into this. */
+export const MAX_PREFETCHED_BYTES = 2 * 1024 * 1024;
 
 /** The size that a response of TiKV cannot exceed. The responses that one stream prefetches share one such size. */
 export const TIKV_RESPONSE_BYTES = 8 * 1024 * 1024;

@@ -15,6 +15,7 @@ import {
 } from '../../base/index.ts';
 import { rangeAfterPage } from '../kv/key-tree.ts';
 import type { KvReader } from '../kv/kv-engine.ts';
+import { effectiveLimit } from '../kv/page-size.ts';
 import { DATA_FAMILY, familyRange, HISTORY_FAMILY, historyRange, plainUserKey } from '../mvcc/keys.ts';
 import { tsHigh, tsLow } from '../mvcc/timestamp.ts';
 import {
@@ -26,7 +27,7 @@ import {
   valueOfRecord,
 } from '../mvcc/version.ts';
 import type { CommittedChange } from './change-feed.ts';
-import { MAX_BATCH_CHANGES, SCAN_PAGE_SIZE } from './limits.ts';
+import { MAX_BATCH_BYTES, MAX_BATCH_CHANGES, SCAN_PAGE_SIZE } from './limits.ts';
 
 /** Yields the changes in batches, newest first within a key. An empty batch only shows progress. */
 export async function* versionsCommittedAfter(
@@ -47,7 +48,8 @@ async function* versionsInRange(
   const history = new VersionHistoryCursor(view, familyRange(HISTORY_FAMILY, range));
   for (let rest: KeyRange | undefined = familyRange(DATA_FAMILY, range); rest !== undefined;) {
     let found: CommittedChange[] = [];
-    const page = await view.scan(rest, SCAN_PAGE_SIZE, false);
+    let foundBytes = 0;
+    const { page, limit } = await scanPage(view, rest);
     for (const { key: dataKey, value: newest } of page) {
       if (!isVersion(newest) || !isCommittedAfter(newest, high, low)) continue;
       const key = plainUserKey(dataKey);
@@ -56,15 +58,24 @@ async function* versionsInRange(
         const next = history.next();
         const older: Uint8Array | undefined = isPromise(next) ? await next : next;
         found.push(changeOf(key, version, older));
+        foundBytes += version.length + (older?.length ?? 0);
         version = older !== undefined && isCommittedAfter(older, high, low) ? older : undefined;
-        if (found.length < MAX_BATCH_CHANGES) continue;
+        if (found.length < MAX_BATCH_CHANGES && foundBytes < MAX_BATCH_BYTES) continue;
         yield found;
         found = [];
+        foundBytes = 0;
       }
     }
-    rest = rangeAfterPage(rest, page, SCAN_PAGE_SIZE);
+    rest = rangeAfterPage(rest, page, limit);
     yield found;
   }
+}
+
+/** A page with fewer than `limit` records is the last one. */
+async function scanPage(view: KvReader, range: KeyRange): Promise<{ page: readonly KvPair[]; limit: number }> {
+  const scanned = await view.scan(range, SCAN_PAGE_SIZE, false, MAX_BATCH_BYTES);
+  const limit = effectiveLimit(scanned, SCAN_PAGE_SIZE, MAX_BATCH_BYTES);
+  return { page: scanned.slice(0, limit), limit };
 }
 
 function changeOf(key: Key, version: Uint8Array, older: Uint8Array | undefined): CommittedChange {
@@ -112,9 +123,10 @@ class VersionHistoryCursor {
     const last = this.#page.at(-1)?.key;
     const { start } = this.#range;
     const from = last !== undefined && last >= start ? (`${last}\0` as Key) : start;
-    this.#page = await this.#view.scan({ start: from, end: this.#end }, SCAN_PAGE_SIZE, false);
+    const { page, limit } = await scanPage(this.#view, { start: from, end: this.#end });
+    this.#page = page;
     this.#pageOffset = 0;
-    this.#isLastPage = this.#page.length < SCAN_PAGE_SIZE;
+    this.#isLastPage = page.length < limit;
     const pair = this.#page[0];
     return pair && this.#consumeIfInRange(pair);
   }

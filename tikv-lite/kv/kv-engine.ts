@@ -42,8 +42,11 @@ export interface FlushOptions {
 export interface KvReader {
   /** Point reads are synchronous, so that they do not cost an await. */
   get(key: Key): Uint8Array | undefined;
-  /** Returns one page of a range as of the call. A page with fewer than `limit` pairs is the last one. */
-  scan(range: KeyRange, limit: number, reverse: boolean): ValueOrPromise<readonly KvPair[]>;
+  /**
+   * Returns one page of a range as of the call. It may end once its keys and values have `maxBytes`. A page below both
+   * limits is the last one.
+   */
+  scan(range: KeyRange, limit: number, reverse: boolean, maxBytes?: number): ValueOrPromise<readonly KvPair[]>;
   /**
    * Scans forward into one buffer. The page has at most `limit` pairs, and fewer when they are long. Returns undefined when
    * `scan` is as fast.

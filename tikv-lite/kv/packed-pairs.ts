@@ -7,10 +7,12 @@
 import { copyBytes, type Key, type KvPair, viewOf } from '../../base/index.ts';
 import { acquireBuffer, releaseBuffer } from './buffer-pool.ts';
 import { ENTRY_OFFSETS, NO_VIEW, type PackedEntries } from './entries.ts';
+import { PAGE_BYTES } from './page-size.ts';
 
 const EMPTY_BUFFER: Buffer = Buffer.alloc(0);
 const INITIAL_PAIR_CAPACITY = 1024;
-const INITIAL_BUFFER_BYTES = 256 << 10;
+/** A full page exceeds PAGE_BYTES by its last entries. */
+const INITIAL_BUFFER_BYTES = 1.25 * PAGE_BYTES;
 
 /**
  * Returns whether the entries are nearly contiguous between the first and the last. In a memtable they may be in any order.

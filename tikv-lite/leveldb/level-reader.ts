@@ -219,8 +219,14 @@ export abstract class LevelReader {
     return values.length === keys.length ? values : this.#read(this.#view, (view) => view.fetch(keys, values));
   }
 
-  scan(range: KeyRange, limit: number, reverse: boolean, from = this.#view): ValueOrPromise<readonly KvPair[]> {
-    return limit <= 0 ? [] : this.#read(from, (view) => view.scan(range, limit, reverse));
+  scan(
+    range: KeyRange,
+    limit: number,
+    reverse: boolean,
+    maxBytes?: number,
+    from = this.#view,
+  ): ValueOrPromise<readonly KvPair[]> {
+    return limit <= 0 ? [] : this.#read(from, (view) => view.scan(range, limit, reverse, maxBytes));
   }
 
   scanPacked(range: KeyRange, limit: number): ValueOrPromise<PackedPage> {
@@ -242,7 +248,7 @@ export abstract class LevelReader {
     };
     return {
       get: (key) => this.get(key, held()),
-      scan: (range, limit, reverse) => this.scan(range, limit, reverse, held()),
+      scan: (range, limit, reverse, maxBytes) => this.scan(range, limit, reverse, maxBytes, held()),
       release: () => {
         if (isHeld) view.version.release();
         isHeld = false;

@@ -6,6 +6,7 @@
 import { type Key, type KeyRange, type KvPair, maxOfTs, nextKey } from '../../base/index.ts';
 import { rangeContains } from '../kv/key-tree.ts';
 import type { KvReader } from '../kv/kv-engine.ts';
+import { effectiveLimit, PAGE_BYTES } from '../kv/page-size.ts';
 import { familyRange, LOCK_FAMILY, plainUserKey } from './keys.ts';
 import { decodeLock, type Lock, type LockedKey } from './lock.ts';
 import { type BypassedLocks, blocksRead, type ReadTs, readPage, remainingRange, type ScanPage } from './read.ts';
@@ -43,8 +44,10 @@ export async function readPageThroughLocks(read: () => KvReader, scan: ScanThrou
     return reverse ? { start: rest.end!, end: range.end } : { start: range.start, end: rest.start };
   };
   let rest = blockedKey === undefined ? undefined : restFrom(blockedKey);
-  const records = await read().scan(familyRange(LOCK_FAMILY, partBefore(rest)), limit, reverse);
-  rest = remainingRange(records, range, limit, reverse) ?? rest;
+  const scanned = await read().scan(familyRange(LOCK_FAMILY, partBefore(rest)), limit, reverse, PAGE_BYTES);
+  const maxLocks = effectiveLimit(scanned, limit);
+  const records = scanned.slice(0, maxLocks);
+  rest = remainingRange(records, range, maxLocks, reverse) ?? rest;
   const changes: LockedKey[] = [];
   for (const record of records) {
     const [key, lock] = [plainUserKey(record.key), decodeLock(record.value)];

@@ -5,6 +5,7 @@
  */
 
 import {
+  bytesOfPairs,
   chain,
   defined,
   isPromise,
@@ -20,6 +21,7 @@ import {
 import { ENTRY_OFFSETS } from '../kv/entries.ts';
 import type { KvReader } from '../kv/kv-engine.ts';
 import type { PackedPage } from '../kv/packed-pairs.ts';
+import { effectiveLimit, PAGE_BYTES } from '../kv/page-size.ts';
 import { MIN_TOMBSTONES_PER_RANGE, type SkippedTombstones } from '../kv/tombstone-ranges.ts';
 import type { ReadTs } from './read.ts';
 import { isTsAbove, readTs, readUint32 } from './timestamp.ts';
@@ -43,7 +45,7 @@ export function skipCachedTombstones(kv: KvReader, range: KeyRange, at: ReadTs, 
 
 /**
  * Like `kv.scan` on a `d` range, but leaves out the cached tombstone ranges, and caches the ones that it finds. A page
- * with fewer than `limit` records is the last one.
+ * below both limits is the last one.
  */
 export function scanAroundTombstones(
   kv: KvReader,
@@ -51,22 +53,28 @@ export function scanAroundTombstones(
   at: ReadTs,
   limit: number,
   reverse: boolean,
+  maxBytes = Number.POSITIVE_INFINITY,
   found: KvPair[] = [],
 ): ValueOrPromise<readonly KvPair[]> {
   for (let rest = range; found.length < limit;) {
+    const bytesLeft = maxBytes - bytesOfPairs(found);
+    if (bytesLeft <= 0) break;
     const unknown = skipCachedTombstones(kv, rest, at, reverse);
     const edge = kv.tombstones?.nextCached(unknown, at.ts, reverse);
     if (edge === undefined) {
-      const last = scanAndCache(kv, unknown, at, limit - found.length, reverse);
+      const last = scanAndCache(kv, unknown, at, limit - found.length, reverse, bytesLeft);
       return found.length === 0 ? last : chain(last, (records) => found.concat(records));
     }
     const lower = { start: unknown.start, end: edge };
     const upper = { start: edge, end: unknown.end };
     rest = reverse ? lower : upper;
-    const part = chain(scanAndCache(kv, reverse ? upper : lower, at, limit - found.length, reverse), (records) => {
-      for (const record of records) found.push(record);
-    });
-    if (isPromise(part)) return part.then(() => scanAroundTombstones(kv, rest, at, limit, reverse, found));
+    const part = chain(
+      scanAndCache(kv, reverse ? upper : lower, at, limit - found.length, reverse, bytesLeft),
+      (records) => {
+        for (const record of records) found.push(record);
+      },
+    );
+    if (isPromise(part)) return part.then(() => scanAroundTombstones(kv, rest, at, limit, reverse, maxBytes, found));
   }
   return found;
 }
@@ -77,9 +85,10 @@ function scanAndCache(
   at: ReadTs,
   limit: number,
   reverse: boolean,
+  maxBytes: number,
 ): ValueOrPromise<readonly KvPair[]> {
   const { tombstones } = kv;
-  const scanned = kv.scan(range, limit, reverse);
+  const scanned = kv.scan(range, limit, reverse, maxBytes);
   if (tombstones === undefined || limit < MIN_TOMBSTONES_PER_RANGE) return scanned;
   if (!isPromise(scanned)) {
     const runs = tombstoneRuns(scanned, at, reverse);
@@ -126,15 +135,16 @@ export function skipDeleted(
   const end = defined(range.end, 'a family has an end');
   if (start >= end) return undefined;
   if (steps === MAX_SCAN_PAGES) return range;
-  const limit = steps === 0 ? FIRST_SCAN_PAGE_SIZE : SCAN_PAGE_SIZE;
-  const scanned = kv.scan(range, limit, reverse);
+  const pageSize = steps === 0 ? FIRST_SCAN_PAGE_SIZE : SCAN_PAGE_SIZE;
+  const scanned = kv.scan(range, pageSize, reverse, PAGE_BYTES);
   const survey = kv.tombstones?.beginScan(range, reverse);
   if (isPromise(scanned)) scanned.catch(recoverWith(() => survey?.end()));
   return chain(scanned, (records) => {
+    const limit = effectiveLimit(records, pageSize);
     let since = NO_TS;
     let pairs = 0;
     for (const record of records) {
-      if (!isDeleted(record, at)) break;
+      if (pairs === limit || !isDeleted(record, at)) break;
       const commitTs = commitTsOf(record.value);
       if (commitTs > since) since = commitTs;
       pairs++;

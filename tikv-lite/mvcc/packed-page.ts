@@ -18,7 +18,7 @@ export interface PackedScanPage {
   readonly rest: KeyRange | undefined;
 }
 
-/** Returns undefined if `readPage` is as fast. A page may be empty and still have a remaining range. */
+/** Returns undefined if `readPage` is as fast or has to do it. A page may be empty and still have a remaining range. */
 export function readPackedPage(
   kv: KvReader,
   range: KeyRange,
@@ -36,17 +36,18 @@ export function readPackedPage(
   });
 }
 
-/** Filters the page in place to the rows that are visible at the timestamp. */
+/** Filters the page in place to the rows that are visible at the timestamp. Returns undefined if they are too large. */
 function committedRows(
   kv: KvReader,
   { pairs, next }: PackedPage,
   range: KeyRange,
   at: ReadTs,
-): ValueOrPromise<PackedScanPage> {
+): ValueOrPromise<PackedScanPage | undefined> {
   const rest = next === undefined ? undefined : { start: plainUserKey(next), end: range.end };
   const newer = keepVisibleVersions(pairs, at);
   if (newer === undefined) return { rows: pairs, rest };
   return chain(valuesAt(kv, newer, at), (older) => {
+    if (older === undefined) return void pairs.release();
     substituteOlderVersions(pairs, older);
     return { rows: pairs, rest };
   });
@@ -91,9 +92,13 @@ function keepVisibleVersions(pairs: PackedPairs, at: ReadTs): Key[] | undefined 
 
 /**
  * Returns the older values of ascending keys that were written after the timestamp, or undefined for keys that had
- * none.
+ * none. Returns undefined if they are too large for one page.
  */
-function valuesAt(kv: KvReader, keys: readonly Key[], at: ReadTs): ValueOrPromise<readonly (Uint8Array | undefined)[]> {
+function valuesAt(
+  kv: KvReader,
+  keys: readonly Key[],
+  at: ReadTs,
+): ValueOrPromise<readonly (Uint8Array | undefined)[] | undefined> {
   const forgotten: number[] = [];
   const values = keys.map((key, i): Uint8Array | undefined => {
     const record = cachedRecord(kv, key, at.high, at.low);
@@ -104,7 +109,7 @@ function valuesAt(kv: KvReader, keys: readonly Key[], at: ReadTs): ValueOrPromis
   const read = readOlderVersions(kv, unknown, at, (i, value) => {
     values[forgotten[i]!] = value;
   });
-  return chain(read, () => values);
+  return chain(read, (count) => (count < unknown.length ? undefined : values));
 }
 
 /** Replaces each value offset −n by the n-th of `older`, and drops the row if that is undefined. */

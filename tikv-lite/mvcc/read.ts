@@ -8,6 +8,7 @@
 
 import { chain, type Key, type KeyRange, type KvPair, MAX_TS, type Ts, type ValueOrPromise } from '../../base/index.ts';
 import type { KvReader } from '../kv/kv-engine.ts';
+import { effectiveLimit, PAGE_BYTES } from '../kv/page-size.ts';
 import { cachedRecord } from './cached-versions.ts';
 import { isDeleted, scanAroundTombstones, skipCachedTombstones, skipDeleted } from './deleted-keys.ts';
 import { DATA_FAMILY, dataKey, familyRange, historyRange, plainUserKey } from './keys.ts';
@@ -115,7 +116,7 @@ export interface ScanPage {
 /** The reads of many keys in one region, which both clients and the coprocessor use. */
 export interface RegionReads {
   batchGet(keys: readonly Key[], at: ReadTs, bypass: BypassedLocks): ValueOrPromise<BatchRead>;
-  /** Looks at up to `limit` keys of `range`, which lies inside the region. */
+  /** Looks at up to `limit` keys of `range`, which lies inside the region, and at fewer if their values are large. */
   scan(
     range: KeyRange,
     at: ReadTs,
@@ -126,25 +127,30 @@ export interface RegionReads {
 }
 
 /**
- * Reads one page at the timestamp. It examines `limit` keys and may return fewer pairs, or none. If all are deleted,
- * the remaining range also skips the tombstones that follow.
+ * Reads one page at the timestamp. It examines `maxKeys` keys or PAGE_BYTES, and may return fewer pairs, or none. If all
+ * are deleted, the remaining range also skips the tombstones that follow.
  */
 export function readPage(
   kv: KvReader,
   range: KeyRange,
   at: ReadTs,
-  limit: number,
+  maxKeys: number,
   reverse: boolean,
 ): ValueOrPromise<ScanPage> {
   const whole = familyRange(DATA_FAMILY, range);
-  return chain(scanAroundTombstones(kv, whole, at, limit, reverse), (records): ValueOrPromise<ScanPage> => {
-    if (records.length === 0 || records.length < limit || !records.every((record) => isDeleted(record, at)))
-      return toScanPage(kv, records, range, at, limit, reverse);
-    return chain(skipDeleted(kv, skipCachedTombstones(kv, whole, at, reverse), at, reverse), (left) => ({
-      pairs: [],
-      rest: left && remainingUserRange(left, range, reverse),
-    }));
-  });
+  return chain(
+    scanAroundTombstones(kv, whole, at, maxKeys, reverse, PAGE_BYTES),
+    (scanned): ValueOrPromise<ScanPage> => {
+      const limit = effectiveLimit(scanned, maxKeys);
+      const records = scanned.length > limit ? scanned.slice(0, limit) : scanned;
+      if (records.length === 0 || records.length < limit || !records.every((record) => isDeleted(record, at)))
+        return toScanPage(kv, records, range, at, limit, reverse);
+      return chain(skipDeleted(kv, skipCachedTombstones(kv, whole, at, reverse), at, reverse), (left) => ({
+        pairs: [],
+        rest: left && remainingUserRange(left, range, reverse),
+      }));
+    },
+  );
 }
 
 /** Converts the remaining range of engine keys to user keys. */
@@ -181,7 +187,11 @@ function toScanPage(
   const read = readOlderVersions(kv, keys, at, (i, value) => {
     if (value !== undefined) pairs[places[i] as number] = { key: keys[i] as Key, value };
   });
-  return chain(read, () => ({ pairs: pairs.filter((pair) => pair.value !== ABSENT_VALUE), rest }));
+  return chain(read, (count) =>
+    count < keys.length
+      ? readPage(kv, range, at, count, reverse)
+      : { pairs: pairs.filter((pair) => pair.value !== ABSENT_VALUE), rest },
+  );
 }
 
 /** The pair as of `at`, given the newest record: null when there was none, undefined when only the engine knows. */

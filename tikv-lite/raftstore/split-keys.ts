@@ -7,6 +7,7 @@
 
 import { bytesOfPairs, type Key, type KeyRange } from '../../base/index.ts';
 import type { KvEngine } from '../kv/kv-engine.ts';
+import { effectiveLimit, PAGE_BYTES } from '../kv/page-size.ts';
 import { DATA_FAMILY, familyRange, plainUserKey } from '../mvcc/keys.ts';
 import { engineRangesOf } from './clear-data.ts';
 import { regionKeyOf, userRangeOf } from './region-keys.ts';
@@ -32,9 +33,9 @@ function rowRangeOf(range: KeyRange): KeyRange {
 /** Estimates the number of keys in a range of `bytes` bytes, from the size of sample pairs at both ends. */
 export async function estimateKeys(engine: KvEngine, range: KeyRange, bytes: number): Promise<number> {
   const rows = rowRangeOf(range);
-  const first = await engine.scan(rows, SAMPLED_PAIRS, false);
-  if (first.length < SAMPLED_PAIRS) return first.length;
-  const sample = [...first, ...(await engine.scan(rows, SAMPLED_PAIRS, true))];
+  const first = await engine.scan(rows, SAMPLED_PAIRS, false, PAGE_BYTES);
+  if (first.length < effectiveLimit(first, SAMPLED_PAIRS)) return first.length;
+  const sample = [...first, ...(await engine.scan(rows, SAMPLED_PAIRS, true, PAGE_BYTES))];
   return Math.ceil(bytes / (bytesOfPairs(sample) / sample.length));
 }
 

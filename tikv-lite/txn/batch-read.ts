@@ -5,7 +5,7 @@ import type { LockInfo } from '../mvcc/lock.ts';
 import { type BatchRead, LockedRead, type PointRead } from '../mvcc/read.ts';
 
 /** Bytes of values after which the remaining keys are left unread. */
-export const MAX_BATCH_BYTES = 4 << 20;
+export const MAX_BATCH_BYTES = 1 << 20;
 /** The assumed size of a value that is still being read from disk. */
 export const ASSUMED_PENDING_VALUE_BYTES = MAX_BATCH_BYTES / 16;
 

@@ -13,6 +13,7 @@ import {
   type Ts,
   type ValueOrPromise,
 } from '../../base/index.ts';
+import { effectiveLimit } from '../kv/page-size.ts';
 import { Changes } from '../mvcc/changes.ts';
 import { gcKeys } from '../mvcc/commands/gc.ts';
 import {
@@ -32,6 +33,7 @@ import type { GcCursor } from './region-service.ts';
 
 /** The number of records examined per slice, which bounds the time between yields. */
 const RECORDS_PER_GC_SLICE = 256;
+const BYTES_PER_GC_SLICE = 4 << 20;
 
 type RunLatched = (
   keys: readonly Key[],
@@ -48,9 +50,10 @@ export async function collectGarbageSlice(
   const family: Family = cursor.startsWith(STATUS_FAMILY) ? STATUS_FAMILY : HISTORY_FAMILY;
   const whole = familyRange(family, region);
   const start = cursor === '' ? whole.start : cursor;
-  const page = await kv.read().scan({ start, end: whole.end }, RECORDS_PER_GC_SLICE, false);
-  const last = page[RECORDS_PER_GC_SLICE - 1];
-  if (last !== undefined && continuesExpiredRecords(cursor, page, safePoint)) return removeAllButLast(page, run);
+  const page = await kv.read().scan({ start, end: whole.end }, RECORDS_PER_GC_SLICE, false, BYTES_PER_GC_SLICE);
+  const isFull = page.length >= effectiveLimit(page, RECORDS_PER_GC_SLICE, BYTES_PER_GC_SLICE);
+  const last = isFull ? page.at(-1) : undefined;
+  if (isFull && page.length > 1 && continuesExpiredRecords(cursor, page, safePoint)) return removeAllButLast(page, run);
   const keys = new Set<Key>();
   const awaited: Ts[] = [];
   for (const record of page) {

@@ -4,6 +4,7 @@
  */
 
 import {
+  bytesOfPairs,
   chain,
   defined,
   type Key,
@@ -20,6 +21,7 @@ import {
   type DagStream,
   type LockResult,
   locksOfPage,
+  PAGE_BYTES,
   type RangeLock,
   type Reader,
   rangeAround,
@@ -232,7 +234,7 @@ export class LockingReader implements Reader {
       const scanner = reader.scan(range, {});
       const pairs = await scanner.next(RANGE_PREFETCH_KEYS + 1);
       scanner.close();
-      if (pairs.length > RANGE_PREFETCH_KEYS) break;
+      if (pairs.length > RANGE_PREFETCH_KEYS || bytesOfPairs(pairs) >= PAGE_BYTES) break;
       previews.push({ pairs, locks: locksOfPage(range, pairs, this.#options.mode) });
     }
     return previews;
@@ -295,7 +297,8 @@ class LockingScanner implements Scanner {
         isUnchanged ? pairs : this.next(maxPairs),
       );
     return chain(scanner.next(maxPairs), (page) => {
-      if (page.length === 0 || page.length >= maxPairs) return lock(page, page.length === 0);
+      if (page.length === 0 || page.length >= maxPairs || bytesOfPairs(page) >= PAGE_BYTES)
+        return lock(page, page.length === 0);
       // A short page is usually the last one, and knowing that saves a lock request.
       return chain(scanner.next(maxPairs - page.length), (more) => lock(page.concat(more), more.length === 0));
     });

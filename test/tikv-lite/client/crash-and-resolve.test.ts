@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { NO_TS } from '../../../base/index.ts';
+import { scanAll } from '../../../sql/metadata/range-scans.ts';
 import type { Transaction } from '../../../tikv-lite/client/storage.ts';
 import { commitTsOf, startTsOf } from '../../../tikv-lite/mvcc/version.ts';
 import { ConcurrencyManager } from '../../../tikv-lite/txn/concurrency-manager.ts';
@@ -194,7 +195,7 @@ test('a transaction larger than a log entry commits in two phases, in bounded pr
   await cluster.storage.close();
   assert.equal(cluster.storage.state.locks, 0);
   const snapshot = cluster.storage.snapshot(await cluster.now());
-  assert.equal((await snapshot.scan({ start: key('a') }, {}).next(1000)).length, 100);
+  assert.equal((await scanAll(snapshot, { start: key('a') })).length, 100);
 });
 
 test('a snapshot reads old versions when engine scans are asynchronous', async () => {

@@ -27,6 +27,7 @@ test('a pushed-down scan fails without an unhandled rejection if its next region
       evaluate: () => assert.fail('no store has refused'),
       warn: () => undefined,
       examined: () => undefined,
+      holds: () => undefined,
     });
     await assert.rejects(async () => await stream.next(), { kind: 'unavailable' });
     await stream.close();

@@ -7,6 +7,8 @@ import { keySliceOf } from './key-slice.ts';
 /** Receives the pairs of a scan. */
 export interface PairSink {
   readonly count: number;
+  /** The memory of the pairs in bytes. */
+  readonly size: number;
   /** Adds the entries from `from` up to `to`, except for deletions. */
   addEntries(entries: PackedEntries, from: number, to: number): void;
 }
@@ -22,17 +24,19 @@ export class ScanRequest {
   /** All keys of the range share this many bytes. */
   readonly shared: number;
   readonly limit: number;
+  readonly maxBytes: number;
   /** 1 for ascending keys, and −1 for descending ones. */
   readonly step: number;
   readonly isLarge: boolean;
 
-  constructor({ start, end }: KeyRange, limit: number, reverse: boolean) {
+  constructor({ start, end }: KeyRange, limit: number, reverse: boolean, maxBytes: number) {
     this.start = start;
     this.end = end;
     this.startSlice = keySliceOf(start);
     this.endSlice = end === undefined ? undefined : keySliceOf(end);
     this.shared = end === undefined ? 0 : commonPrefixLength(start, end);
     this.limit = limit;
+    this.maxBytes = maxBytes;
     this.step = reverse ? -1 : 1;
     this.isLarge = limit > LARGE_SCAN_PAIRS;
   }

@@ -41,15 +41,15 @@ export class MergingIterator {
   /** Without `findsNext`, nothing is read after the last pair. */
   run(findsNext: boolean): MergeStepResult {
     const [sink, order, unloaded] = [this.#sink, this.#sortedCursors, this.#unloadedCursors];
-    const { limit } = this.#request;
-    while (findsNext || sink.count < limit) {
+    const { limit, maxBytes } = this.#request;
+    while (findsNext || (sink.count < limit && sink.size < maxBytes)) {
       while (unloaded.length > 0) {
         const loading = unloaded[unloaded.length - 1]!.load();
         if (loading !== undefined) return loading;
         order.unshift(unloaded.pop()!);
         this.#reinsertFirstCursor();
       }
-      if (order.length === 0 || sink.count >= limit) break;
+      if (order.length === 0 || sink.count >= limit || sink.size >= maxBytes) break;
       if (this.#hasAdvanced && this.#bytesSinceYield >= BYTES_BEFORE_YIELD) {
         this.#bytesSinceYield = 0;
         return 'paused';

@@ -20,6 +20,7 @@ export function valueAt({ bytes, places }: PackedEntries, entry: number): Uint8A
 
 export class PairList implements PairSink {
   readonly pairs: KvPair[] = [];
+  size = 0;
 
   get count(): number {
     return this.pairs.length;
@@ -30,10 +31,9 @@ export class PairList implements PairSink {
     for (let entry = from; entry < to; entry++) {
       const value = valueAt(entries, entry);
       if (value === undefined) continue;
-      this.pairs.push({
-        key: readBinary(bytes, places[ENTRY_OFFSETS * entry]!, places[ENTRY_OFFSETS * entry + 1]!) as Key,
-        value,
-      });
+      const key = readBinary(bytes, places[ENTRY_OFFSETS * entry]!, places[ENTRY_OFFSETS * entry + 1]!) as Key;
+      this.pairs.push({ key, value });
+      this.size += key.length + value.length;
     }
   }
 }

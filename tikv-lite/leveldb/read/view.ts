@@ -17,6 +17,7 @@ import {
 } from '../../../base/index.ts';
 import { compareEntry, findEntry, type KeySlice } from '../../kv/entries.ts';
 import { type PackedPage, PackedPairs } from '../../kv/packed-pairs.ts';
+import { PAGE_BYTES } from '../../kv/page-size.ts';
 import { type Memtable, NO_ENTRY } from '../memtable.ts';
 import type { ReadLatency } from '../read-latency.ts';
 import { bloomHash } from '../sstable/bloom-filter.ts';
@@ -122,16 +123,22 @@ export class LsmReadView {
   }
 
   /** The caller must hold the version until the result is there, as for `scanPacked`. */
-  scan(range: KeyRange, limit: number, reverse: boolean): ValueOrPromise<readonly KvPair[]> {
+  scan(
+    range: KeyRange,
+    limit: number,
+    reverse: boolean,
+    maxBytes = Number.POSITIVE_INFINITY,
+  ): ValueOrPromise<readonly KvPair[]> {
     const list = new PairList();
-    if (this.#mask !== undefined) return this.frozen().#scanParts(range, limit, reverse, list);
-    return chain(this.#mergeScan(new ScanRequest(range, limit, reverse), list, false), () => list.pairs);
+    if (this.#mask !== undefined) return this.frozen().#scanParts(range, limit, reverse, maxBytes, list);
+    return chain(this.#mergeScan(new ScanRequest(range, limit, reverse, maxBytes), list, false), () => list.pairs);
   }
 
   scanPacked(range: KeyRange, limit: number): ValueOrPromise<PackedPage> {
     const pairs = new PackedPairs(Math.min(limit, MAX_EXPECTED_PAIRS));
     const part = this.#mask?.firstPartOf(range, false);
-    const scanned = this.#mergeScan(new ScanRequest(part?.range ?? range, limit, false), pairs, true, part?.tombstone);
+    const request = new ScanRequest(part?.range ?? range, limit, false, PAGE_BYTES);
+    const scanned = this.#mergeScan(request, pairs, true, part?.tombstone);
     return chain(scanned, (next) => ({ pairs, next: next ?? part?.rest?.start }));
   }
 
@@ -140,12 +147,18 @@ export class LsmReadView {
     range: KeyRange | undefined,
     limit: number,
     reverse: boolean,
+    maxBytes: number,
     list: PairList,
   ): ValueOrPromise<readonly KvPair[]> {
-    for (let rest = range; rest !== undefined && list.count < limit;) {
+    for (let rest = range; rest !== undefined && list.count < limit && list.size < maxBytes;) {
       const part = this.#mask!.firstPartOf(rest, reverse);
-      const scanned = this.#mergeScan(new ScanRequest(part.range, limit, reverse), list, false, part.tombstone);
-      if (isPromise(scanned)) return scanned.then(() => this.#scanParts(part.rest, limit, reverse, list));
+      const scanned = this.#mergeScan(
+        new ScanRequest(part.range, limit, reverse, maxBytes),
+        list,
+        false,
+        part.tombstone,
+      );
+      if (isPromise(scanned)) return scanned.then(() => this.#scanParts(part.rest, limit, reverse, maxBytes, list));
       rest = part.rest;
     }
     return list.pairs;
