@@ -168,6 +168,7 @@ export {
 } from './ids.ts';
 export { createLogger, type Logger } from './log.ts';
 export { apportion } from './memory/apportion.ts';
+export { startBufferCollection } from './memory/buffer-collection.ts';
 export { startHeapGrowthTuning } from './memory/heap-pacing.ts';
 export { MemoryBudget } from './memory/memory-budget.ts';
 export {
@@ -236,4 +237,4 @@ export {
   withFinally,
 } from './value-or-promise.ts';
 export { build, version } from './version.ts';
-export { withResolvers } from './with-resolvers.ts';
+export { type Resolvers, withResolvers } from './with-resolvers.ts';

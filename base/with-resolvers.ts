@@ -1,11 +1,16 @@
 export interface Resolvers<T> {
   readonly promise: Promise<T>;
   readonly resolve: (value: T) => void;
+  readonly reject: (error: unknown) => void;
 }
 
-/** Works like `Promise.withResolvers`, which Node 20 lacks, for a promise that never rejects. */
+/** Works like `Promise.withResolvers`, which Node 20 lacks. */
 export function withResolvers<T = void>(): Resolvers<T> {
   let resolve: (value: T) => void = () => undefined;
-  const promise = new Promise<T>((settle) => (resolve = settle));
-  return { promise, resolve };
+  let reject: (error: unknown) => void = () => undefined;
+  const promise = new Promise<T>((fulfill, fail) => {
+    resolve = fulfill;
+    reject = fail;
+  });
+  return { promise, resolve, reject };
 }

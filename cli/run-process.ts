@@ -11,6 +11,7 @@ import {
   RECOVERED_BUG,
   realEnv,
   reportBugsTo,
+  startBufferCollection,
   startHeapGrowthTuning,
 } from '../base/index.ts';
 import { assemble } from './assembly/assemble.ts';
@@ -119,6 +120,7 @@ export async function runProcess(description: ProcessDescription, options: RunOp
   const tracer = await tracerOf(config, log);
   const env: Env = { ...realEnv, host: memory.host, tracer };
   const pacing = startHeapGrowthTuning(env.host, env.timers);
+  const collection = startBufferCollection(env.host, env.timers);
   const running = await Promise.race([assemble(description, { env, config, log, memory }), stopped]);
   // A signal arrived during startup, for example while waiting for PD. Nothing has been served, so exit immediately.
   if (typeof running === 'string') process.exit(0);
@@ -142,6 +144,7 @@ export async function runProcess(description: ProcessDescription, options: RunOp
   await settled;
   await running.close();
   pacing.close();
+  collection?.close();
   late?.cancel();
   await tracer?.close().catch((error: unknown) => log.warn({ err: error }, 'failed to flush trace spans'));
   last?.cancel();

@@ -13,20 +13,54 @@ process.env['GRPC_VERBOSITY'] ??= 'NONE';
 
 const isServer = /^(start|playground|pd|store|sql|binlog|columnar)$/.test(process.argv[2] ?? '');
 
+/** See `base/memory/buffer-collection.ts`. */
+const SMALL_BUDGET_MB = 1024;
+
+/**
+ * By default, glibc keeps hundreds of megabytes of the large buffers that were freed. With these settings it returns them,
+ * at the price of page faults for wide rows.
+ */
+const FRUGAL_ALLOCATOR = { MALLOC_MMAP_THRESHOLD_: '98304', MALLOC_TRIM_THRESHOLD_: '1048576' };
+
+/** The configuration is parsed much later, so this only looks for the budget in the flags, the variable and the file. */
+function hasSmallBudget(): boolean {
+  const { readFileSync, statSync } = require('node:fs') as typeof import('node:fs');
+  const { totalmem } = require('node:os') as typeof import('node:os');
+  const flagOf = (name: string): string | undefined =>
+    new RegExp(`\\0${name}[=\\0]([^\\0]+)`).exec(process.argv.join('\0'))?.[1];
+  const inFile = (path: string | undefined): string | undefined => {
+    try {
+      if (path === undefined || !statSync(path).isFile()) return undefined;
+      return /^[\w. ]*memory-budget-mb *= *([\d_]+)/m.exec(readFileSync(path, 'utf8'))?.[1]?.replaceAll('_', '');
+    } catch {
+      // The server reports a file that it cannot read.
+      return undefined;
+    }
+  };
+  const setting = flagOf('--memory-budget-mb') ?? process.env['SHOAL_LIMITS_MEMORY_BUDGET_MB'] ?? inFile(flagOf('--config'));
+  const defaultMb = (0.8 * Math.min(process.constrainedMemory() || Infinity, totalmem())) / 2 ** 20;
+  return (Number(setting) || defaultMb) <= SMALL_BUDGET_MB;
+}
+
 /**
  * The memory budget allows for a young generation of 48 MiB, as in Node 20 and 22. Later versions take up to four times
- * that, and a running process cannot change it. A server therefore replaces itself with one that has the flag.
+ * that, and a running process cannot change it. Nor can it change the settings of its allocator. A server therefore
+ * replaces itself with one that has them.
  */
-function limitYoungGeneration(): void {
+function restartWithMemorySettings(): void {
   const { argv, env, execArgv, execPath, versions } = process;
   const { execve } = process as { execve?: (file: string, args: string[], variables: typeof env) => void };
-  const isNewNode = Number.parseInt(versions.node, 10) > 22 && !('bun' in versions || 'deno' in versions);
   // The call would close an IPC channel or a debugger's connection, and the permission model may forbid it.
   const flags = `${env['NODE_OPTIONS'] ?? ''} ${execArgv.join(' ')}`;
   const isPossible =
     process.platform !== 'win32' && process.send === undefined && !/--inspect|--permission/.test(flags);
-  if (isServer && isNewNode && isPossible && require.main === module && !/semi[-_]space/.test(flags))
-    execve?.(execPath, [execPath, ...execArgv, '--max-semi-space-size=16', ...argv.slice(1)], env);
+  if (!isServer || !isPossible || require.main !== module || 'bun' in versions || 'deno' in versions) return;
+  const isNewNode = Number.parseInt(versions.node, 10) > 22;
+  const addedFlags = isNewNode && !/semi[-_]space/.test(flags) ? ['--max-semi-space-size=16'] : [];
+  const isFrugal = process.platform === 'linux' && !('MALLOC_MMAP_THRESHOLD_' in env) && hasSmallBudget();
+  if (addedFlags.length === 0 && !isFrugal) return;
+  const variables = isFrugal ? { ...FRUGAL_ALLOCATOR, ...env } : env;
+  execve?.(execPath, [execPath, ...execArgv, ...addedFlags, ...argv.slice(1)], variables);
 }
 
 /**
@@ -42,7 +76,7 @@ function hideArguments(): void {
     process.title = /^[a-z]+$/.test(command) ? `shoal ${command}` : 'shoal';
 }
 
-limitYoungGeneration();
+restartWithMemorySettings();
 hideArguments();
 
 // The build bundles cli/main.ts into this file.

@@ -31,6 +31,8 @@ export interface Host {
   heapResidentBytes?(): number;
   /** Runs a full garbage collection synchronously. */
   collectGarbage?(): void;
+  /** The memory of buffers, including those that wait for the garbage collector. */
+  bufferBytes?(): number;
   /** Sets the factor by which the heap grows between two full collections. */
   setHeapGrowth?(factor: number): void;
   /** The memory of the machine, or the container's limit if that is lower. */

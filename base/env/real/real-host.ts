@@ -93,13 +93,17 @@ function setHeapGrowth(factor: number): void {
   setFlagsFromString(`--heap-growing-percent=${Math.round((factor - 1) * 100)}`);
 }
 
-type Heap = Pick<Host, 'heapLimitBytes' | 'heapUsedBytes' | 'heapResidentBytes' | 'collectGarbage' | 'setHeapGrowth'>;
+type Heap = Pick<
+  Host,
+  'heapLimitBytes' | 'heapUsedBytes' | 'heapResidentBytes' | 'bufferBytes' | 'collectGarbage' | 'setHeapGrowth'
+>;
 
 function v8Heap(): Heap {
   return {
     heapLimitBytes: heapLimitBytes(),
     heapUsedBytes: () => getHeapStatistics().used_heap_size,
     heapResidentBytes: () => getHeapStatistics().total_physical_size,
+    bufferBytes: () => getHeapStatistics().external_memory,
     collectGarbage,
     setHeapGrowth,
   };
