@@ -30,6 +30,7 @@ export async function openFlight(
   const { openFlightServer } = await import('../sql/protocol/flight/index.ts');
   const options = {
     sessions: sql.sessions,
+    transfers: sql.context.transfers,
     version: () => sql.context.version,
     newConnectionId: () => server.newConnectionId(),
     address: { host, port },

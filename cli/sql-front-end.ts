@@ -35,6 +35,7 @@ import {
   requireVariable,
   type SqlLayer,
   type SqlOptions,
+  TransferMemory,
   TrustedProxies,
 } from '../sql/index.ts';
 import type { ChangeFeed, ClusterView, Storage } from '../tikv-lite/index.ts';
@@ -215,6 +216,7 @@ async function openConfiguredSqlLayer(
     outsideFiles: realOutsideFiles,
     memory,
     memoryBudget,
+    transfers: new TransferMemory(shares.transferBytes, env.timers),
   });
   const { offload } = layer;
   if (offload !== undefined) memoryBudget.trackProcessUsage('helpers', () => offload.helpers.processIds);

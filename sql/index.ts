@@ -251,3 +251,4 @@ export type {
   TransactionEnd,
 } from './statement/source-stream.ts';
 export type { StatementAccess } from './statement/statement-access.ts';
+export { TransferMemory } from './statement/transfer-memory.ts';

@@ -3,10 +3,19 @@
 import type { Host } from '../env/env.ts';
 import { MEGABYTE } from '../units.ts';
 import type { MemoryPlan } from './memory-plan.ts';
+import { memoryShares } from './memory-shares.ts';
 
 /** The parts as users see them. They do not overlap, so their sum is the memory of the server. */
 export type MemoryPartName =
-  'heap' | 'statements' | 'range_cache' | 'block_cache' | 'write_buffers' | 'helpers' | 'columnar' | 'other';
+  | 'heap'
+  | 'statements'
+  | 'transfers'
+  | 'range_cache'
+  | 'block_cache'
+  | 'write_buffers'
+  | 'helpers'
+  | 'columnar'
+  | 'other';
 
 export interface MemoryUse {
   readonly part: MemoryPartName;
@@ -17,7 +26,7 @@ export interface MemoryUse {
 type MeasuredComponent = Exclude<MemoryPartName, 'heap' | 'statements' | 'other'>;
 
 /** The parts that are in this process and outside its heap. */
-const STORE_COMPONENTS: readonly MeasuredComponent[] = ['range_cache', 'block_cache', 'write_buffers'];
+const OFF_HEAP_COMPONENTS: readonly MeasuredComponent[] = ['transfers', 'range_cache', 'block_cache', 'write_buffers'];
 
 /** The rest allows for the growth of a large write until the memory is released. */
 const NEARLY_USED_UP_SHARE = 0.85;
@@ -65,6 +74,7 @@ export class MemoryBudget {
   usage(): readonly MemoryUse[] {
     const { parts } = this.plan;
     const limitsMb: Readonly<Record<MeasuredComponent, number>> = {
+      transfers: memoryShares(this.host).transferBytes / MEGABYTE,
       range_cache: parts.rangeCache,
       block_cache: parts.blockCache,
       write_buffers: parts.writeBuffers,
@@ -80,7 +90,7 @@ export class MemoryBudget {
     let knownBytes = Math.max(heapBytes, usedBytes);
     for (const [part, meter] of this.#usageReaders) {
       const use = { part, usedBytes: meter(), limitBytes: limitsMb[part] * MEGABYTE };
-      if (STORE_COMPONENTS.includes(part)) knownBytes += use.usedBytes;
+      if (OFF_HEAP_COMPONENTS.includes(part)) knownBytes += use.usedBytes;
       uses.push(use);
     }
     const ownBytes = this.#isWholeProcess ? this.host.privateBytes?.() : undefined;

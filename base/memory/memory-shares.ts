@@ -22,6 +22,9 @@ const MIN_TRANSACTION_BYTES = 64 * MEGABYTE;
 const BUFFER_SHARE = 1 / 64;
 const MIN_WRITE_BUFFER_BYTES = 8 * MEGABYTE;
 const MAX_WRITE_BUFFER_BYTES = 32 * MEGABYTE;
+const TRANSFER_SHARE = 1 / 16;
+const MIN_TRANSFER_BYTES = 96 * MEGABYTE;
+const MAX_TRANSFER_BYTES = 1024 * MEGABYTE;
 
 export interface MemoryShares {
   /** The memory limit for the operators of all running statements together, and for those of a single statement. */
@@ -46,6 +49,8 @@ export interface MemoryShares {
   readonly transactionKeysBytes: number;
   /** The size of each of the buffers that a large write fills on its way to the data files and the binlog. */
   readonly bufferBytes: number;
+  /** The limit for data in transit between clients and stores, which is mostly outside the heap. */
+  readonly transferBytes: number;
 }
 
 function allocatableHeapBytes(heapBytes: number): number {
@@ -74,6 +79,7 @@ export function memoryShares({
     bufferBytes: Math.floor(
       Math.min(MAX_WRITE_BUFFER_BYTES, Math.max(MIN_WRITE_BUFFER_BYTES, totalBytes * BUFFER_SHARE)),
     ),
+    transferBytes: Math.floor(Math.min(MAX_TRANSFER_BYTES, MIN_TRANSFER_BYTES + totalBytes * TRANSFER_SHARE)),
   };
 }
 

@@ -64,6 +64,8 @@ export class GrpcServer {
       /** With these timers, the server also offers its methods with a request stream as direct streams. */
       readonly directStreams?: Timers | undefined;
       readonly guard?: IdentityGuard | undefined;
+      /** A call that receives a larger message fails with 'resource-exhausted'. */
+      readonly maxMessageBytes?: number | undefined;
     } = {},
   ) {
     this.guard = options.guard;
@@ -71,7 +73,7 @@ export class GrpcServer {
     this.#logger = options.logger;
     // channelz stays enabled, because without it the server does not track its sessions and cannot close them.
     this.#server = new Server({
-      'grpc.max_receive_message_length': MAX_MESSAGE_BYTES,
+      'grpc.max_receive_message_length': options.maxMessageBytes ?? MAX_MESSAGE_BYTES,
       'grpc.max_send_message_length': -1,
       'grpc.keepalive_time_ms': SERVER_KEEPALIVE_TIME_MS,
       'grpc.keepalive_timeout_ms': SERVER_KEEPALIVE_TIMEOUT_MS,

@@ -74,11 +74,11 @@ export class GrpcStream<In, Out> implements MessageStream<In, Out> {
     else listener(this.#closedWith.error);
   }
 
-  send(message: Out): boolean {
+  send(message: Out, onSent?: () => void): boolean {
     const writable = this.#writable;
     if (writable === undefined || this.#closedWith !== undefined || writable.destroyed || writable.writableEnded)
       return false;
-    return writable.write(message);
+    return writable.write(message, onSent);
   }
 
   onDrain(listener: () => void): void {

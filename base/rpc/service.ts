@@ -61,9 +61,9 @@ export interface MessageStream<In, Out> extends UnaryCall {
   onClose(listener: (error: RpcError | undefined) => void): void;
   /**
    * Returns false if the peer reads too slowly; the caller should then wait for `onDrain`. Never throws, and does
-   * nothing once the call is closed.
+   * nothing once the call is closed. A gRPC stream calls `onSent` when it has passed the message to the network.
    */
-  send(message: Out): boolean;
+  send(message: Out, onSent?: () => void): boolean;
   onDrain(listener: () => void): void;
   /** Pauses and resumes reading. A paused stream applies backpressure to the sender. */
   pause(): void;

@@ -83,6 +83,11 @@ export class ExternalSort<B extends Rows, F extends SpillFile> {
     return this.#merge;
   }
 
+  /** The memory for the blocks that the next merge reads at a time. */
+  get mergeBytes(): number {
+    return Math.min(this.#runs.length, this.#fanIn) * this.#largestBlockBytes;
+  }
+
   /** Deletes all files. */
   async close(): Promise<void> {
     this.#runs = [];

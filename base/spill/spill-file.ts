@@ -46,6 +46,11 @@ export class SpillFile {
     );
   }
 
+  /** Starts writing what is buffered, so that a file that stays open keeps no memory. */
+  flush(): void {
+    this.#file?.flush();
+  }
+
   /** Reads within one block or across adjacent ones. The caller must not change the result. */
   read(offset: number, length: number): ValueOrPromise<Uint8Array> {
     return this.#withTemporaryFile((file) => {

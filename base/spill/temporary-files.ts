@@ -22,7 +22,7 @@ export interface TemporaryFilesOptions {
 const BUFFER_BYTES = 256 * 1024;
 
 /** `whenWritten` makes the writer wait if more than this many bytes are not yet on disk. */
-const MAX_UNWRITTEN_BYTES = 4 * 1024 * 1024;
+const MAX_UNWRITTEN_BYTES = 1024 * 1024;
 
 export class TemporaryFiles {
   readonly #disk: Disk;
@@ -189,9 +189,14 @@ export class TemporaryFile {
       const start = offset - chunk.offset;
       if (start >= 0 && start + length <= chunk.bytes.byteLength) return chunk.bytes.subarray(start, start + length);
     }
+    this.flush();
+    return defined(this.#writing, 'a write must be in progress').then(() => this.#readDisk(offset, length));
+  }
+
+  /** Starts writing the buffered bytes. */
+  flush(): void {
     this.#enqueueBuffer();
     this.#startWriting();
-    return defined(this.#writing, 'a write must be in progress').then(() => this.#readDisk(offset, length));
   }
 
   /** Like `read`, but synchronous. For small reads of recent data, which is usually in the page cache. */

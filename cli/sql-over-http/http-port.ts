@@ -23,7 +23,7 @@ import type { ProcessContext } from '../assembly/process.ts';
 import type { ServerCertificate } from '../certificates/server-certificate.ts';
 import { isWildcard } from '../node/settings.ts';
 import { FORWARDED_HEADER, GatewayForwarder } from './gateway-forwarder.ts';
-import { type RequestSender, SocketExchange } from './socket-exchange.ts';
+import { type NetworkTimeout, type RequestSender, SocketExchange } from './socket-exchange.ts';
 
 /** Longer than the idle timeout of common load balancers, so that they close a connection first. */
 const KEEP_ALIVE_MS = 75_000;
@@ -104,14 +104,15 @@ export async function openHttpPort(
       onOriginRefused: originLogger(log),
       globalVariable: (name) => globals.number(name),
       figures: server.figures,
+      transfers: sql.context.transfers,
       forwarder,
       onInternalError: (err) => log.error({ err }, 'an HTTP request failed unexpectedly; the client gets error 1105'),
     }),
   );
-  const writeTimeoutMs = (): number => globals.number('net_write_timeout') * SECOND_MS;
+  const timeoutMs = (name: NetworkTimeout): number => globals.number(name) * SECOND_MS;
   const listener = createServer({ keepAliveTimeout: KEEP_ALIVE_MS }, (request, response) => {
     const sender = forwarder?.senderOf(request) ?? senderOf(request, proxies);
-    void endpoint.handle(new SocketExchange(request, response, sender, writeTimeoutMs));
+    void endpoint.handle(new SocketExchange(request, response, sender, timeoutMs));
   });
   listener.maxConnections = maxSockets;
   const close = acceptHttps(listener, () => server.secureContext());

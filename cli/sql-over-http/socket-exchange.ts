@@ -9,6 +9,9 @@ import type { HttpClient, HttpExchange, HttpHeaders } from '../../sql/index.ts';
 /** Who has sent a request, and how. For a forwarded request, it describes the way to the first gateway. */
 export type RequestSender = Omit<HttpClient, 'tlsDetails'>;
 
+export type NetworkTimeout = 'net_read_timeout' | 'net_write_timeout';
+type Reserve = Parameters<HttpExchange['readBody']>[1];
+
 function clientOf(socket: Socket, sender: RequestSender): HttpClient {
   const isEncrypted = sender.tls && socket instanceof TLSSocket;
   return {
@@ -28,16 +31,21 @@ export class SocketExchange implements HttpExchange {
   onAbort: (() => void) | undefined;
   readonly #request: IncomingMessage;
   readonly #response: ServerResponse;
-  readonly #writeTimeoutMs: () => number;
+  readonly #timeoutMs: (name: NetworkTimeout) => number;
 
-  /** A client that reads nothing of a response for `writeTimeoutMs` is disconnected. */
-  constructor(request: IncomingMessage, response: ServerResponse, sender: RequestSender, writeTimeoutMs: () => number) {
+  /** A client that stops sending its request or reading the response is disconnected after `timeoutMs`. */
+  constructor(
+    request: IncomingMessage,
+    response: ServerResponse,
+    sender: RequestSender,
+    timeoutMs: (name: NetworkTimeout) => number,
+  ) {
     this.method = request.method ?? '';
     this.path = request.url ?? '';
     this.client = clientOf(request.socket, sender);
     this.#request = request;
     this.#response = response;
-    this.#writeTimeoutMs = writeTimeoutMs;
+    this.#timeoutMs = timeoutMs;
     response.on('close', () => {
       this.isAborted = !response.writableEnded;
       if (this.isAborted) this.onAbort?.();
@@ -48,44 +56,48 @@ export class SocketExchange implements HttpExchange {
     return this.#request.headers[name]?.toString();
   }
 
-  readBody(maxBytes: number): ValueOrPromise<Uint8Array | undefined> {
+  readBody(maxBytes: number, reserve: Reserve): ValueOrPromise<Uint8Array | undefined> {
     const request = this.#request;
     const length = Number(request.headers['content-length']);
     // A short body usually arrives together with the headers.
     const hasArrived = length > 0 && length <= maxBytes && request.readableLength === length;
-    if (!hasArrived) return this.#receiveBody(maxBytes);
+    if (!hasArrived) return this.#receiveBody(maxBytes, length, reserve);
     const body: Buffer = request.read(length);
     request.resume();
     return body;
   }
 
-  /** The rest of a body that is too long is read and dropped, so that the client gets to see the response. */
-  #receiveBody(maxBytes: number): Promise<Uint8Array | undefined> {
+  /** The rest of a body that is refused is read and dropped, so that the client gets to see the response. */
+  async #receiveBody(maxBytes: number, length: number, reserve: Reserve): Promise<Uint8Array | undefined> {
     const request = this.#request;
-    return new Promise((resolve) => {
-      const chunks: Buffer[] = [];
-      let bytes = 0;
-      const add = (chunk: Buffer): void => {
+    const chunks: Buffer[] = [];
+    let bytes = 0;
+    try {
+      if (length > maxBytes) return undefined;
+      if (length > 0) await reserve(length);
+      this.#response.setTimeout(this.#timeoutMs('net_read_timeout'));
+      for await (const chunk of request.iterator({ destroyOnReturn: false })) {
         bytes += chunk.length;
-        if (bytes <= maxBytes) chunks.push(chunk);
-        else resolve(undefined);
-      };
+        if (bytes > maxBytes) return undefined;
+        chunks.push(chunk);
+        await reserve(bytes);
+      }
+      return chunks.length === 1 ? chunks[0] : Buffer.concat(chunks);
+    } catch (error) {
       // Nobody receives the response to a request that breaks off, so it need not be told apart.
-      const breakOff = (): void => resolve(undefined);
-      const finish = (): void => {
-        request.off('close', breakOff);
-        resolve(chunks.length === 1 ? chunks[0] : Buffer.concat(chunks));
-      };
-      if (request.destroyed) breakOff();
-      request.on('data', add).on('end', finish).on('close', breakOff);
-    });
+      if (request.destroyed) return undefined;
+      throw error;
+    } finally {
+      this.#response.setTimeout(0);
+      request.resume();
+    }
   }
 
   write(headers: HttpHeaders, text: string | Uint8Array): ValueOrPromise<void> {
     const response = this.#response;
     if (!response.headersSent) response.writeHead(200, headers);
     if (response.write(text) || response.destroyed) return undefined;
-    response.setTimeout(this.#writeTimeoutMs());
+    response.setTimeout(this.#timeoutMs('net_write_timeout'));
     return new Promise((resolve) => {
       const resume = (): void => {
         response.off('drain', resume).off('close', resume).setTimeout(0);
@@ -99,6 +111,10 @@ export class SocketExchange implements HttpExchange {
     const response = this.#response;
     if (!response.headersSent) response.writeHead(status, { 'content-length': Buffer.byteLength(text), ...headers });
     response.end(text);
+  }
+
+  abortIfStalled(): void {
+    if (this.#response.writableNeedDrain) this.destroy();
   }
 
   /** Closes the connection, for a response that cannot be completed. */

@@ -64,6 +64,11 @@ export class StoredBatch implements Batch {
     return this.#rows.bytes;
   }
 
+  /** The size of the rows, which is known without decoding them. */
+  get sizeBytes(): number {
+    return packedRowsBytes(this.#rows);
+  }
+
   slice(start: number, end: number): StoredBatch {
     const rows = { bytes: this.bytes, places: this.#rows.places.subarray(4 * start, 4 * end), count: end - start };
     return new StoredBatch({ ...rows, release: () => this.release() }, this.#layout, this.#zone, this.#positions);

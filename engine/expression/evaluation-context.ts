@@ -164,6 +164,12 @@ export interface SqlMode {
 export interface MemoryTracker {
   consume(bytes: number): void;
   release(bytes: number): void;
+  /**
+   * Reports that `owner` has this much data in transit, such as a fetched page or the buffers of a spill file. The
+   * largest size of each owner counts until the statement ends. If memory is short, the statement waits when it next
+   * yields. This call may also throw error 1037 or StatementSuspended.
+   */
+  holdInTransit?(owner: object, bytes: number): void;
 }
 
 export interface SourcePositionWait {

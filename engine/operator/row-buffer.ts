@@ -13,7 +13,10 @@ import { BlockReader } from './block-reader.ts';
 import type { Operator } from './operator.ts';
 import { BatchSpillFile } from './spill-file.ts';
 
-export type BufferContext = Pick<EvaluationContext, 'memory' | 'spill'>;
+export type BufferContext = Pick<EvaluationContext, 'memory' | 'spill'> & {
+  /** The memory that a buffer is still charged for after it has spilled, for the block that its reader keeps. */
+  readonly readerBytes?: number;
+};
 
 export class SpillableRowBuffer {
   readonly types: readonly FieldType[];
@@ -61,12 +64,21 @@ export class SpillableRowBuffer {
     this.#batches = [];
     for (const batch of batches) await this.#write(file, batch);
     await this.#write(file, last);
-    this.#context.memory.release(this.#chargedBytes);
+    const { memory, readerBytes = 0 } = this.#context;
+    memory.release(this.#chargedBytes);
     this.#chargedBytes = 0;
+    memory.consume(readerBytes);
+    this.#chargedBytes = readerBytes;
+  }
+
+  /** The size of the largest batch that a reader loads from disk. */
+  get largestBlockBytes(): number {
+    return this.#blocks.reduce((most, { memoryBytes }) => Math.max(most, memoryBytes), 0);
   }
 
   /** Returns an operator that reads all rows from the start. No rows may be appended while it is in use. */
   reader(): Operator {
+    if (this.#context.readerBytes !== undefined) this.#file?.flush();
     return this.#file === undefined
       ? new BatchReader(this.types, this.#batches)
       : new BlockReader(this.#file, this.#blocks, this.types);

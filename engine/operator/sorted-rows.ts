@@ -29,6 +29,7 @@ const SORT_BYTES_PER_ROW = 20;
 /** Appends the computed sort keys to rows as additional columns. */
 export class SortKeyAppender {
   readonly types: readonly FieldType[];
+  readonly items: readonly SortItem[];
   readonly order: KeyOrder;
   readonly #computedSortKeys: readonly CompiledExpression[];
   readonly #context: EvaluationContext;
@@ -40,6 +41,7 @@ export class SortKeyAppender {
       return { column, type: expression.type, descending };
     });
     this.types = [...types, ...computed.map((expression) => expression.type)];
+    this.items = items;
     this.order = new KeyOrder(keys);
     this.#computedSortKeys = computed;
     this.#context = context;
@@ -142,6 +144,10 @@ export class SortedRows {
 
   async #mergeSpilled(spilled: ExternalSort<Batch, BatchSpillFile>): Promise<BatchSource<Batch>> {
     if (this.#runs.length > 0) await this.#spill();
+    // The items are the same in each execution of a subquery's sort.
+    this.#context.memory.holdInTransit?.(this.#sortKeyAppender.items, spilled.mergeBytes);
+    await yieldOrInterrupt(this.#context);
+    this.#context.checkInterrupted();
     return (await spilled.merge()).batches(gatherColumns(this.#outputTypes), MAX_BATCH_ROWS);
   }
 

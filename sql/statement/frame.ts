@@ -7,12 +7,18 @@
 import { type Deadline, type Env, Task, type TaskOwner } from '../../base/index.ts';
 import { type Datum, type MemoryTracker, sqlErrors } from '../../engine/index.ts';
 import { requireHeap } from './heap-headroom.ts';
+import type { SessionTransfers, TransferringStatement } from './transfer-memory.ts';
 
 /**
  * The free heap is checked after this many bytes or time slices, because not all of a statement's memory is tracked.
  */
 const HEAP_CHECK_BYTES = 1024 * 1024;
 const TIME_SLICES_PER_HEAP_CHECK = 2;
+
+/** Smaller pages are not worth counting. */
+const MIN_PAGE_BYTES = 1024;
+/** A statement that has read more than this multiple of what it holds keeps its data while it waits for memory. */
+const MAX_REREAD_FACTOR = 4;
 
 /** The maximum nesting depth of statements. Exceeding it gives error 1436. */
 const MAX_NESTING_DEPTH = 128;
@@ -23,6 +29,7 @@ export interface FrameHost extends TaskOwner {
   readonly env: Env;
   /** Throws 1317 when the statement or its connection was killed. */
   checkKilled(): void;
+  readonly transfers?: SessionTransfers | undefined;
   readonly server: { readonly memory: MemoryTracker; readonly statementMemoryBytes: number };
 }
 
@@ -31,7 +38,7 @@ export function statementDeadline(atMs: number): Deadline | undefined {
   return atMs === 0 ? undefined : { atMs, error: () => sqlErrors.queryTimeout() };
 }
 
-export class StatementFrame implements MemoryTracker {
+export class StatementFrame implements MemoryTracker, TransferringStatement {
   readonly parameters: readonly Datum[];
   readonly parent: StatementFrame | undefined;
   /** 0 for a statement that the client sent. */
@@ -41,10 +48,14 @@ export class StatementFrame implements MemoryTracker {
   rowsExamined = 0;
   /** The stored size of those rows. */
   bytesExamined = 0;
+  /** The statement has had no effect yet, and its runner handles StatementSuspended. */
+  isRestartable = false;
   readonly #host: FrameHost;
   /** Has this frame's deadline. Only the outermost frame's task yields. */
   readonly #task: Task;
   #memoryBytes = 0;
+  /** A prefetch may complete after its statement. */
+  #hasEnded = false;
   #timeSlicesAtLastHeapCheck = 0;
 
   /** Throws 1436. */
@@ -53,6 +64,7 @@ export class StatementFrame implements MemoryTracker {
     this.parameters = parameters;
     this.#task = new Task(host.env, host, statementDeadline(deadlineMs));
     this.parent = parent;
+    if (parent !== undefined) parent.isRestartable = false;
     this.depth = parent === undefined ? 0 : parent.depth + 1;
     if (this.depth > MAX_NESTING_DEPTH)
       throw sqlErrors.stackOverrunNeedMore(this.depth * DEPTH_BYTES, MAX_NESTING_DEPTH * DEPTH_BYTES, DEPTH_BYTES);
@@ -61,7 +73,7 @@ export class StatementFrame implements MemoryTracker {
   // ---- time -----------------------------------------------------------------------------------------------------------
 
   yieldIfDue(): Promise<void> | undefined {
-    return (this.parent ?? this.#task).yieldIfDue();
+    return this.#host.transfers?.wait ?? (this.parent ?? this.#task).yieldIfDue();
   }
 
   /** The number of times that the statement has yielded. */
@@ -71,6 +83,7 @@ export class StatementFrame implements MemoryTracker {
 
   checkInterrupted(): void {
     this.#host.checkKilled();
+    this.#host.transfers?.checkFailure();
     for (let frame: StatementFrame | undefined = this; frame !== undefined; frame = frame.parent) {
       frame.#task.checkDeadline();
       if (frame.#task.slices - frame.#timeSlicesAtLastHeapCheck >= TIME_SLICES_PER_HEAP_CHECK) frame.#checkHeap();
@@ -114,8 +127,17 @@ export class StatementFrame implements MemoryTracker {
     else this.parent.release(bytes);
   }
 
+  holdInTransit(owner: object, bytes: number): void {
+    if (bytes >= MIN_PAGE_BYTES && !this.#hasEnded) this.#host.transfers?.hold(this, owner, bytes);
+  }
+
+  mayRestart(heldBytes: number): boolean {
+    return this.isRestartable && this.bytesExamined <= MAX_REREAD_FACTOR * heldBytes;
+  }
+
   /** Releases the memory that the operators of a finished statement still held. */
   releaseMemory(): void {
+    this.#hasEnded = true;
     if (this.#memoryBytes !== 0) this.release(this.#memoryBytes);
   }
 }

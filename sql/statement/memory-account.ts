@@ -3,7 +3,7 @@
  * continue.
  */
 
-import { type Host, isHeapTight, type TemporaryFiles } from '../../base/index.ts';
+import { type Host, isHeapTight, SPILL_BLOCK_BYTES, type TemporaryFiles } from '../../base/index.ts';
 import { type BufferContext, type MemoryTracker, type SpillPurpose, sqlErrors } from '../../engine/index.ts';
 
 /** Above this share of the limit, operators that can spill to disk do so. */
@@ -40,7 +40,8 @@ export class MemoryAccount implements MemoryTracker {
     const { files } = this;
     const isDue = (_use: SpillPurpose, heldBytes: number, moreBytes: number): boolean =>
       heldBytes + moreBytes > CURSOR_MEMORY_BYTES;
-    return { memory: this, spill: files && { shouldSpill: isDue, create: () => files.create() } };
+    const spill = files && { shouldSpill: isDue, create: () => files.create() };
+    return { memory: this, spill, readerBytes: SPILL_BLOCK_BYTES };
   }
 
   get usedBytes(): number {

@@ -95,7 +95,17 @@ test('the metrics count queries, their latency and their errors', async () => {
 });
 
 test('SQL and the metrics show how the memory budget is divided among the components', async () => {
-  const parts = ['block_cache', 'columnar', 'heap', 'helpers', 'other', 'range_cache', 'statements', 'write_buffers'];
+  const parts = [
+    'block_cache',
+    'columnar',
+    'heap',
+    'helpers',
+    'other',
+    'range_cache',
+    'statements',
+    'transfers',
+    'write_buffers',
+  ];
   const connection = await createConnection({ uri: server.url, rowsAsArray: true });
   const column = async (sql: string): Promise<unknown[]> => ((await connection.query(sql))[0] as unknown[]).flat();
   assert.deepEqual(

@@ -61,5 +61,6 @@ function buildDagRequest(
     warn: (warning) => evaluation.warn(warning),
     source,
     examined: (rows, bytes) => countExamined(statement, rows, bytes, source),
+    holds: (bytes) => evaluation.memory.holdInTransit?.(source ?? dag, bytes),
   };
 }

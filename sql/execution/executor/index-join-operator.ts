@@ -7,6 +7,7 @@
 import { chain, isPromise, type KeyRange, type ValueOrPromise } from '../../../base/index.ts';
 import {
   type Batch,
+  batchBytes,
   type Datum,
   type FieldType,
   HashJoin,
@@ -17,6 +18,7 @@ import {
   sliceBatch,
   yieldOrInterrupt,
 } from '../../../engine/index.ts';
+import { BATCH_BYTES } from '../../../tikv-lite/index.ts';
 import {
   type PhysicalIndexJoin,
   type PhysicalPlan,
@@ -177,9 +179,12 @@ class IndexJoin implements Operator {
 
   async #combineOuterBatches(first: Batch, wanted: number): Promise<Batch> {
     const rows = new RowStore(this.#left.output);
+    let bytes = 0;
     for (let batch: Batch | null = first; batch !== null; batch = await this.#left.next()) {
       rows.append(batch);
-      if (rows.length >= wanted) return rows.view();
+      bytes += batchBytes(batch);
+      this.#context.evaluation.memory.holdInTransit?.(this.#join, bytes);
+      if (rows.length >= wanted || bytes >= BATCH_BYTES) return rows.view();
     }
     this.#isAtEnd = true;
     return rows.view();

@@ -1,7 +1,8 @@
 /**
  * An index lookup with both the index scan and the table reads pushed down to the stores. Index entries are taken in
  * growing groups. Each group's records are read in key order and then restored to index order. With asynchronous
- * stores, a bounded number of groups is prefetched, starting after the first group.
+ * stores, a bounded number of groups is prefetched, starting after the first group. A group whose rows turn out to be
+ * too large is read again in smaller groups, one at a time.
  */
 
 import {
@@ -16,6 +17,7 @@ import {
 } from '../../../base/index.ts';
 import {
   type Batch,
+  batchBytes,
   batchOf,
   type Datum,
   emptyVectors,
@@ -23,7 +25,7 @@ import {
   type FieldType,
   type Operator,
 } from '../../../engine/index.ts';
-import type { DagStream } from '../../../tikv-lite/index.ts';
+import { type DagStream, MAX_BATCH_BYTES, PageSizer } from '../../../tikv-lite/index.ts';
 import type { PhysicalLookup } from '../../planning/plan/physical-plan.ts';
 import { tableCodec } from '../../schema/table/table-codec.ts';
 import type { PushdownStreamOpener } from './dag-parameters.ts';
@@ -38,8 +40,13 @@ const MAX_PREFETCHED_BATCHES = 3;
 
 type Handle = number | bigint;
 
+/** A group whose rows did not fit into one batch. */
+interface WideGroup {
+  readonly handles: readonly Handle[];
+}
+
 /** The rows of a group in index order, or null after the last group. */
-type LookupBatch = Batch | null;
+type LookupBatch = Batch | WideGroup | null;
 
 export class LookupOperator implements Operator {
   readonly output: readonly FieldType[];
@@ -55,6 +62,9 @@ export class LookupOperator implements Operator {
   #isAtEnd = false;
   readonly #prefetchedBatches: ValueOrPromise<LookupBatch>[] = [];
   #maxPrefetched = 0;
+  readonly #sizer = new PageSizer(MAX_BATCH_BYTES);
+  /** The handles of wide groups that have not been read again. They precede those of the prefetched groups. */
+  #deferredHandles: readonly Handle[] = [];
 
   constructor(reader: CompiledReader, lookup: PhysicalLookup, context: ExecutionContext) {
     this.#reader = reader;
@@ -73,19 +83,34 @@ export class LookupOperator implements Operator {
   next(): ValueOrPromise<Batch | null> {
     for (;;) {
       this.#context.evaluation.checkInterrupted();
-      const group = this.#prefetchedBatches.shift() ?? this.#nextLookupBatch();
+      const group = this.#nextDeferredGroup() ?? this.#prefetchedBatches.shift() ?? this.#nextLookupBatch();
       if (isPromise(group)) {
         this.#prefetch();
-        return group.then((late) => (this.#isEmpty(late) ? this.next() : late));
+        return group.then((late) => (late === null ? null : (this.#rowsOf(late) ?? this.next())));
       }
-      if (!this.#isEmpty(group)) return group;
+      const rows = group === null ? null : this.#rowsOf(group);
+      if (rows !== undefined) return rows;
     }
   }
 
-  /** Returns whether the group has no rows but is not the end. It also widens the prefetch window. */
-  #isEmpty(group: LookupBatch): boolean {
-    this.#maxPrefetched = Math.min(MAX_PREFETCHED_BATCHES, this.#maxPrefetched * 2 + 1);
-    return group !== null && group.length === 0;
+  /** Returns undefined if the group has no rows, or must be read again. It also adjusts the prefetch window. */
+  #rowsOf(group: Batch | WideGroup): Batch | undefined {
+    if ('handles' in group) {
+      this.#deferredHandles = [...group.handles, ...this.#deferredHandles];
+      this.#maxPrefetched = 0;
+      return undefined;
+    }
+    const isWide = this.#sizer.limit(this.#lookupBatchSize) < this.#lookupBatchSize;
+    this.#maxPrefetched = isWide ? 0 : Math.min(MAX_PREFETCHED_BATCHES, this.#maxPrefetched * 2 + 1);
+    return group.length === 0 ? undefined : group;
+  }
+
+  #nextDeferredGroup(): ValueOrPromise<LookupBatch> | undefined {
+    if (this.#deferredHandles.length === 0) return undefined;
+    const count = this.#sizer.limit(this.#deferredHandles.length);
+    const handles = this.#deferredHandles.slice(0, count);
+    this.#deferredHandles = this.#deferredHandles.slice(count);
+    return this.#fetchRecords(handles);
   }
 
   #prefetch(): void {
@@ -121,34 +146,43 @@ export class LookupOperator implements Operator {
   }
 
   #fetchRecords(handles: readonly Handle[]): ValueOrPromise<LookupBatch> {
+    if (this.#sizer.limit(handles.length) < handles.length) return { handles };
     const keys = handles.map((handle) => `${this.#recordPrefix}${encodeIntHandle(handle)}` as Key).sort();
     const ranges = keys.map((start): KeyRange => ({ start, end: nextKey(start) }));
     const rows = defined(this.#openDag, 'the lookup is open')(this.#reader.plan.dag, ranges);
-    const collected = this.#collectBatches(rows, []);
-    const finish = (batches: readonly Batch[]): ValueOrPromise<LookupBatch> =>
-      chain(rows.close(), () => restoreIndexOrder(handles, batches, this.output));
-    return chain(collected, finish);
-  }
-
-  #collectBatches(rows: DagStream, batches: Batch[]): ValueOrPromise<readonly Batch[]> {
-    for (;;) {
-      const batch = rows.next();
-      if (isPromise(batch)) {
-        return batch.then((late) => {
-          if (late === null) return batches;
-          batches.push(late);
-          return this.#collectBatches(rows, batches);
-        });
-      }
-      if (batch === null) return batches;
+    const batches: Batch[] = [];
+    let [count, bytes] = [0, 0];
+    const isTooLarge = (): boolean => bytes > 2 * MAX_BATCH_BYTES && handles.length > 1;
+    const collected = collectBatches(rows, (batch) => {
       batches.push(batch);
-    }
+      count += batch.length;
+      bytes += batchBytes(batch);
+      this.#context.evaluation.memory.holdInTransit?.(this.#lookup, bytes * (1 + this.#maxPrefetched));
+      return !isTooLarge();
+    });
+    return chain(collected, () => {
+      this.#sizer.record(count, bytes);
+      return chain<void, LookupBatch>(rows.close(), () =>
+        isTooLarge() ? { handles } : restoreIndexOrder(handles, batches, this.output),
+      );
+    });
   }
 
   close(): ValueOrPromise<void> {
     this.#isAtEnd = true;
     this.#prefetchedBatches.length = 0;
+    this.#deferredHandles = [];
     return this.#indexEntries?.close();
+  }
+}
+
+/** Passes batches to `add` until the stream ends or it returns false. */
+function collectBatches(rows: DagStream, add: (batch: Batch) => boolean): ValueOrPromise<void> {
+  for (;;) {
+    const batch = rows.next();
+    if (isPromise(batch))
+      return batch.then((late) => (late !== null && add(late) ? collectBatches(rows, add) : undefined));
+    if (batch === null || !add(batch)) return undefined;
   }
 }
 

@@ -23,6 +23,7 @@ import {
   type UndecodedRows,
   type Vector,
 } from '../../../engine/index.ts';
+import type { PageSizer } from '../../../tikv-lite/index.ts';
 import type { PhysicalScan } from '../../planning/plan/physical-plan.ts';
 import { tableCodec } from '../../schema/table/table-codec.ts';
 
@@ -34,6 +35,8 @@ export interface FilteredRows {
 
 /** What the operators above a scan do with its next rows. */
 export interface RowUse {
+  /** Set if the consumer holds a batch of each of many scans. */
+  readonly pageSizer?: PageSizer | undefined;
   /** The current top-N threshold. Rows beyond it are dropped. */
   readonly bound: TopNCutoff | undefined;
   /** So many of the next rows that pass need only the columns of `PhysicalScan.discarded`. The others are NULL. */

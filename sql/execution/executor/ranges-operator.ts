@@ -4,7 +4,15 @@
  * key order. A scan with a lock of its own uses `ScanOperator` instead.
  */
 
-import { chain, isPromise, type KeyRange, type KvPair, reportIfBug, type ValueOrPromise } from '../../../base/index.ts';
+import {
+  bytesOfPairs,
+  chain,
+  isPromise,
+  type KeyRange,
+  type KvPair,
+  reportIfBug,
+  type ValueOrPromise,
+} from '../../../base/index.ts';
 import {
   type Batch,
   type BorrowedRows,
@@ -14,13 +22,14 @@ import {
   gatherRows,
   type Handle,
   type Operator,
+  packedRowsBytes,
 } from '../../../engine/index.ts';
 import { BATCH_BYTES, KeyListScanner, KeyQueue, MAX_BATCH_BYTES, type Scanner } from '../../../tikv-lite/index.ts';
 import type { PhysicalScan } from '../../planning/plan/physical-plan.ts';
 import { countExaminedPackedRows, countExaminedPairs } from './examined-rows.ts';
 import type { ExecutionContext } from './execution-context.ts';
 import type { RowUse } from './packed-reader.ts';
-import { borrowRecords, handlesOfPairs, handlesOfRows } from './record-lookups.ts';
+import { borrowRecords, handlesOfPairs, handlesOfRows, holdPage } from './record-lookups.ts';
 import type { CompiledScan } from './scan-operator.ts';
 
 const FIRST_BATCH_ROWS = 128;
@@ -70,10 +79,11 @@ export class MultiRangeScanOperator implements Operator {
   /** The size of the values in the last page that had any. It is undefined before the first page. */
   #pageBytes: number | undefined;
   /** The records of the index entries that were read. */
-  readonly #pendingRecordKeys = new KeyQueue();
+  readonly #pendingRecordKeys: KeyQueue;
 
   constructor(scan: CompiledScan, context: ExecutionContext, wanted: number, use: RowUse) {
     this.#use = use;
+    this.#pendingRecordKeys = new KeyQueue(scan.recordSizer);
     this.#isReadWhole = scan.plan.givenBy !== undefined && wanted === Number.POSITIVE_INFINITY;
     this.#scan = scan;
     this.#context = context;
@@ -94,6 +104,7 @@ export class MultiRangeScanOperator implements Operator {
       this.#context.evaluation.checkInterrupted();
       if (!this.#pendingRecordKeys.isEmpty) return chain(this.#readRecords(), (rows) => rows ?? this.next());
       this.#batchBytes = 0;
+      this.#batchSize = this.#use.pageSizer?.limit(this.#batchSize) ?? this.#batchSize;
       if (this.#scanner === undefined && this.#rangeIndex >= this.#ranges.length) return null;
       const rows = this.#scan.mayBorrow ? this.#borrowNextBatch() : undefined;
       const batch = rows === undefined ? this.#readNextBatch() : this.#borrowedRowsToBatch(rows);
@@ -109,18 +120,24 @@ export class MultiRangeScanOperator implements Operator {
 
   /** Returns the pairs for the next batch of keys, or undefined after the last key. */
   #readNextKeyBatch(): ValueOrPromise<readonly KvPair[] | undefined> {
-    this.#scanner ??= new KeyListScanner(this.#context.reader, this.#ranges.slice(this.#rangeIndex));
+    this.#scanner ??= new KeyListScanner(
+      this.#context.reader,
+      this.#ranges.slice(this.#rangeIndex),
+      this.#scan.recordSizer,
+    );
     return chain(this.#scanner.next(this.#batchSize), (pairs) => (pairs.length === 0 ? undefined : pairs));
   }
 
   /** Reads the next ranges in one call if they are cached, which is much cheaper than one by one. */
   #borrowNextBatch(): BorrowedRows | undefined {
-    const size = this.#isReadWhole ? MAX_BATCH_ROWS : this.#batchSize;
+    const { hasWholeKeys, lookup, recordSizer } = this.#scan;
+    const wanted = this.#isReadWhole ? MAX_BATCH_ROWS : this.#batchSize;
+    const size = hasWholeKeys || lookup ? recordSizer.limit(wanted) : wanted;
     if (this.#scanner !== undefined) return this.#scanner.nextBorrowed?.(size);
     const { reader } = this.#context;
     if (reader.borrowKeys === undefined || this.#startedScans.length > 0) return undefined;
     const ranges = this.#ranges.slice(this.#rangeIndex, this.#rangeIndex + size);
-    if (this.#scan.hasWholeKeys) {
+    if (hasWholeKeys) {
       const pairs = reader.borrowKeys(
         '',
         ranges.map(({ start }) => start),
@@ -151,6 +168,7 @@ export class MultiRangeScanOperator implements Operator {
 
   #decodeRows(rows: BorrowedRows): ValueOrPromise<Batch | undefined> {
     const { evaluation } = this.#context;
+    holdPage(this.#scan, evaluation, this.#use, rows.count, packedRowsBytes(rows));
     const { batch } = this.#scan.readPacked(rows, evaluation, this.#use);
     if (batch.length > 0) return batch;
     return this.#rangeIndex < this.#ranges.length ? evaluation.yieldIfDue?.()?.then(() => undefined) : undefined;
@@ -259,6 +277,13 @@ export class MultiRangeScanOperator implements Operator {
   #decode(pairs: readonly KvPair[]): Batch | undefined {
     const { append, output, predicate } = this.#scan;
     const { evaluation } = this.#context;
+    holdPage(
+      this.#scan,
+      evaluation,
+      this.#use,
+      pairs.length,
+      bytesOfPairs(pairs) + this.#startedScans.length * (this.#pageBytes ?? 0),
+    );
     const vectors = emptyVectors(output.length);
     for (const { key, value } of pairs) append(vectors, key, value, evaluation.timeZone);
     const batch = batchOf(vectors, output, pairs.length);

@@ -6,6 +6,7 @@
  */
 
 import {
+  bytesOfPairs,
   chain,
   isPromise,
   type Key,
@@ -41,7 +42,14 @@ import {
   timeSliced,
   type UndecodedRows,
 } from '../../../engine/index.ts';
-import { KeyListScanner, KeyQueue, MAX_FILL_PAIRS, type Scanner } from '../../../tikv-lite/index.ts';
+import {
+  BATCH_BYTES,
+  KeyListScanner,
+  KeyQueue,
+  MAX_FILL_PAIRS,
+  PageSizer,
+  type Scanner,
+} from '../../../tikv-lite/index.ts';
 import { isUniqueKeyLookup } from '../../planning/optimizer/access-path.ts';
 import { isVolatile } from '../../planning/plan/expressions.ts';
 import { hasDynamicRanges, type PhysicalScan, reordersKeys } from '../../planning/plan/physical-plan.ts';
@@ -58,7 +66,7 @@ import { PaddedOrderScanner } from './padded-order-scanner.ts';
 import { compilePartitionMerge } from './partition-merge.ts';
 import { scanSource } from './plan-usage.ts';
 import { hasManyRanges, MultiRangeScanOperator, OVERFETCH_FACTOR } from './ranges-operator.ts';
-import { borrowRecords, handlesOfPairs, handlesOfRows } from './record-lookups.ts';
+import { borrowRecords, handlesOfPairs, handlesOfRows, holdPage } from './record-lookups.ts';
 import { withScanFilter } from './scan-filter.ts';
 import { type ScanKeyLookups, ScanLocker } from './scan-locker.ts';
 import { compileSkipScan } from './skipping-operator.ts';
@@ -81,6 +89,8 @@ export interface CompiledScan extends ScanKeyLookups {
   readonly paddedOrder: PaddedKeyOrder | undefined;
   /** Set if the scan is of an index that has entries of removed partitions. */
   readonly indexWithLeftovers: IndexCodec | undefined;
+  /** Knows how many records fit into a batch that is read by keys. */
+  readonly recordSizer: PageSizer;
   readonly append: RowAppender;
   readonly readPacked: PackedReader;
   /** False if the scan must see each pair, or if a condition could access the storage while rows are borrowed. */
@@ -108,7 +118,7 @@ export function compileScan(
   plan: PhysicalScan,
   goal: RowGoal | undefined,
   { boundedColumn, isResult = false }: ScanConsumer = {},
-): (context: ExecutionContext, bound?: TopNCutoff) => Operator {
+): (context: ExecutionContext, bound?: TopNCutoff, pageSizer?: PageSizer) => Operator {
   if (plan.skipping !== undefined) return compileSkipScan(plan, plan.skipping, (scan) => compileScan(scan, undefined));
   if (hasDynamicRanges(plan)) return compileIndexMerge(plan, (records) => compileScan(records, goal));
   if (typeof plan.partitionOrder === 'object')
@@ -126,6 +136,7 @@ export function compileScan(
     ranges: compileScanRanges(plan),
     paddedOrder: plan.paddedOrder?.sorts === 'keys' ? paddedKeyOrder(plan) : undefined,
     indexWithLeftovers: index?.isLeftover && index,
+    recordSizer: new PageSizer(BATCH_BYTES),
     append: (vectors, key, value, zone) => (append ??= rowAppenderOf(plan))(vectors, key, value, zone),
     mayBorrow: index?.isLeftover === undefined && !quick.some(isVolatile),
     isResult: isResult && firstSlow < 0,
@@ -138,11 +149,12 @@ export function compileScan(
   };
   const isScattered = hasManyRanges(plan) && !reordersKeys(plan);
   const offset = firstSlow < 0 && plan.discarded ? compileExpression(plan.discarded.rows).evaluateRow : undefined;
-  return (context, bound) => {
+  return (context, bound, pageSizer) => {
     const wanted = goal?.(context) ?? plan.expectedRows ?? Number.POSITIVE_INFINITY;
     const { evaluation, statement, locks } = context;
     const use: RowUse = {
       bound,
+      pageSizer,
       discardedRows: offset === undefined || locks !== undefined ? 0 : limitValue(offset(NO_ROW, evaluation)),
       isResult: compiled.isResult && locks === undefined && statement.acceptsStoredRows === true,
     };
@@ -263,8 +275,9 @@ class ScanOperator implements Operator {
   /** An index whose records are looked up is read in pages that the store caches, as it does those records. */
   #pageSize(): number {
     const isLocalLookup = this.#scan.lookup !== undefined && this.#context.reader.prefetcher === undefined;
-    const size = isLocalLookup ? Math.min(this.#batchSize, MAX_FILL_PAIRS) : this.#batchSize;
-    return this.#locker?.pageSize(size) ?? size;
+    const wanted = this.#use.pageSizer?.limit(this.#batchSize) ?? this.#batchSize;
+    const size = isLocalLookup ? Math.min(wanted, MAX_FILL_PAIRS) : wanted;
+    return this.#locker?.pageSize(size) ?? (isLocalLookup ? this.#scan.recordSizer.limit(size) : size);
   }
 
   /**
@@ -292,6 +305,7 @@ class ScanOperator implements Operator {
 
   #decodeRows(rows: UndecodedRows): ValueOrPromise<Batch | undefined> {
     const [{ count }, needsKeys] = [rows, this.#needsKeys()];
+    holdPage(this.#scan, this.#context.evaluation, this.#use, count, packedRowsBytes(rows));
     const { batch, rows: passing } = this.#scan.readPacked(rows, this.#context.evaluation, this.#use, needsKeys);
     const keys = needsKeys ? keysOf(passing) : undefined;
     if (needsKeys && 'bytes' in rows) rows.release?.();
@@ -338,7 +352,11 @@ class ScanOperator implements Operator {
     if (this.#scan.hasWholeKeys) {
       // One scanner serves all the ranges.
       this.#rangeIndex = this.#ranges.length - 1;
-      this.#scanner = new KeyListScanner(this.#locker?.keyListReader ?? this.#context.reader, this.#ranges);
+      this.#scanner = new KeyListScanner(
+        this.#locker?.keyListReader ?? this.#context.reader,
+        this.#ranges,
+        this.#scan.recordSizer,
+      );
       return this.#scanner;
     }
     const { paddedOrder } = this.#scan;
@@ -399,7 +417,7 @@ class ScanOperator implements Operator {
     const records = this.#mayBorrow() ? borrowRecords(this.#scan, this.#context.reader, handles) : undefined;
     if (records !== undefined) return this.#decodeRows(records);
     const keys = handles.map((handle) => codec.recordKey(handle));
-    this.#pendingRecordKeys ??= new KeyQueue();
+    this.#pendingRecordKeys ??= new KeyQueue(this.#scan.recordSizer);
     this.#pendingRecordKeys.fill(keys);
     return this.#readRecords(this.#pendingRecordKeys);
   }
@@ -411,6 +429,7 @@ class ScanOperator implements Operator {
   #decode(pairs: readonly KvPair[]): ValueOrPromise<Batch | undefined> {
     const { append, output, predicate } = this.#scan;
     const { evaluation } = this.#context;
+    holdPage(this.#scan, evaluation, this.#use, pairs.length, bytesOfPairs(pairs));
     const vectors = emptyVectors(output.length);
     for (const pair of pairs) append(vectors, pair.key, pair.value, evaluation.timeZone);
     let batch = batchOf(vectors, output, pairs.length);

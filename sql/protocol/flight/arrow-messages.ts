@@ -6,7 +6,7 @@
  */
 
 import type { Field, RecordBatch, Schema } from 'apache-arrow';
-import type { Batch, Datum } from '../../../engine/index.ts';
+import { type Batch, type Datum, datumBytes } from '../../../engine/index.ts';
 import type { ResultColumn } from '../../statement/result.ts';
 import { type Arrow, type ArrowData, arrowColumn } from './arrow-columns.ts';
 import { BATCH_ROWS, BATCH_TEXT_BYTES } from './limits.ts';
@@ -108,23 +108,22 @@ export async function* resultMessages(
   };
   yield initialSchemaMessage(arrow, schema);
   for await (const batch of batches) {
-    buffer.textBytes += appendRows(buffer.values, batch);
-    buffer.rows += batch.length;
-    if (buffer.rows >= BATCH_ROWS || buffer.textBytes >= BATCH_TEXT_BYTES) yield flush();
+    const sources = batch.columns.map(({ values }) => values);
+    for (let row = 0; row < batch.length; row++) {
+      buffer.textBytes += appendRow(buffer.values, sources, row);
+      if (++buffer.rows >= BATCH_ROWS || buffer.textBytes >= BATCH_TEXT_BYTES) yield flush();
+    }
   }
   if (buffer.rows > 0) yield flush();
 }
 
-/** Returns the size of the string and binary values that were appended. */
-function appendRows(columns: readonly Datum[][], batch: Batch): number {
+/** Returns the size of the values that were appended, apart from numbers. */
+function appendRow(columns: readonly Datum[][], sources: readonly (readonly Datum[])[], row: number): number {
   let textBytes = 0;
-  for (const [i, values] of columns.entries()) {
-    const source = batch.columns[i]?.values ?? [];
-    for (let row = 0; row < batch.length; row++) {
-      const value = source[row] ?? null;
-      values.push(value);
-      if (typeof value === 'string' || value instanceof Uint8Array) textBytes += value.length;
-    }
+  for (let i = 0; i < columns.length; i++) {
+    const value = sources[i]?.[row] ?? null;
+    (columns[i] as Datum[]).push(value);
+    if (typeof value === 'object' || typeof value === 'string') textBytes += datumBytes(value);
   }
   return textBytes;
 }

@@ -14,7 +14,7 @@ import type {
   SessionFactory,
 } from '../mysql/session-port.ts';
 import { FlightSession } from './flight-session.ts';
-import { MAX_HANDLES_PER_LOGIN, MAX_SESSIONS_PER_LOGIN, SESSION_IDLE_MS } from './limits.ts';
+import { MAX_HANDLES_PER_LOGIN, MAX_SESSIONS_PER_LOGIN, SESSION_IDLE_MS, STALLED_RESULT_MS } from './limits.ts';
 import type { QueryResult } from './query-result.ts';
 
 export interface LoginContext {
@@ -22,6 +22,8 @@ export interface LoginContext {
   readonly random: Random;
   readonly sessions: SessionFactory;
   newConnectionId(): number;
+  /** Returns whether statements are waiting for the memory of results. */
+  isMemoryShort?(): boolean;
 }
 
 export interface PreparedStatement {
@@ -110,10 +112,12 @@ export class FlightLogin {
     await session.close();
   }
 
-  /** Closes sessions that have been idle for too long, which rolls back their transactions. */
+  /** Closes sessions that have been idle for too long, which rolls back their transactions, and spills stalled results. */
   closeIdleSessions(nowMs: number): void {
     for (const session of [...this.#sessions]) {
       if (session.isIdle && nowMs - session.usedMs > SESSION_IDLE_MS) void this.#dropSession(session);
+      else if (nowMs - session.usedMs > STALLED_RESULT_MS && this.#context.isMemoryShort?.() === true)
+        session.spillStalledResults();
     }
   }
 

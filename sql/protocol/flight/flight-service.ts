@@ -15,6 +15,7 @@ import {
   type UnaryCall,
 } from '../../../base/rpc/index.ts';
 import type { Batch } from '../../../engine/index.ts';
+import type { RequestMemory, TransferMemory } from '../../statement/transfer-memory.ts';
 import { actionOf, actions } from './actions.ts';
 import type { Arrow } from './arrow-columns.ts';
 import { type ArrowMessage, resultMessages, schemaMessage, schemaOf } from './arrow-messages.ts';
@@ -30,6 +31,7 @@ import { asRpcError } from './rpc-errors.ts';
 export interface FlightContext {
   readonly arrow: Arrow;
   readonly logins: Logins;
+  readonly transfers?: TransferMemory | undefined;
   /** A restore may change it. */
   version(): string;
 }
@@ -146,8 +148,21 @@ export class FlightService {
   }
 
   async #doPut(stream: MessageStream<flight.FlightData, flight.PutResult>): Promise<void> {
-    const messages = messagesOf(stream as unknown as MessageStream<flight.FlightData, never>);
+    const received = messagesOf(stream as unknown as MessageStream<flight.FlightData, never>);
     const login = await this.#context.logins.authenticate(stream);
+    const memory = this.#context.transfers?.openRequest(() => undefined);
+    try {
+      await this.#put(stream, login, withReservedMemory(received, memory));
+    } finally {
+      memory?.release();
+    }
+  }
+
+  async #put(
+    stream: MessageStream<flight.FlightData, flight.PutResult>,
+    login: FlightLogin,
+    messages: AsyncGenerator<flight.FlightData>,
+  ): Promise<void> {
     const first = await messages.next();
     const descriptor = first.done === true ? undefined : first.value.flightDescriptor;
     if (first.done === true || descriptor === undefined)
@@ -218,11 +233,22 @@ async function* batchesOf(login: FlightLogin, { session, result }: HandleKinds['
   }
 }
 
+/** The size of a message is known only when it has arrived. It is decoded once its memory is reserved. */
+async function* withReservedMemory(
+  messages: AsyncIterator<flight.FlightData>,
+  memory: RequestMemory | undefined,
+): AsyncGenerator<flight.FlightData> {
+  for (let next = await messages.next(); next.done !== true; next = await messages.next()) {
+    await memory?.reserve(2 * next.value.dataBody.length);
+    yield next.value;
+  }
+}
+
 function throwRpcError(error: unknown): never {
   throw asRpcError(error);
 }
 
-/** Sends messages with backpressure, and stops if the client disconnects. */
+/** Sends one message at a time, and stops if the client disconnects. */
 async function sendAll(
   stream: MessageStream<never, flight.FlightData>,
   messages: AsyncIterable<ArrowMessage>,
@@ -233,13 +259,12 @@ async function sendAll(
     isOpen = false;
     wake?.();
   });
-  stream.onDrain(() => wake?.());
   for await (const message of messages) {
-    const hasRoom = stream.send({ ...message, appMetadata: NO_BYTES });
     if (!isOpen) return;
-    if (hasRoom) continue;
+    // The stream's own backpressure counts messages, whatever their size.
     await new Promise<void>((resolve) => {
       wake = resolve;
+      stream.send({ ...message, appMetadata: NO_BYTES }, resolve);
     });
   }
 }

@@ -33,6 +33,11 @@ export class FlightSession {
     return !this.isBusy || [...this.#results].some(({ isStalled }) => isStalled);
   }
 
+  /** Lets a query that waits for its reader run to its end, which frees its memory. */
+  spillStalledResults(): void {
+    for (const result of this.#results) if (result.isStalled) result.stopBackpressure();
+  }
+
   /** Starts a query. The caller must fetch or close the result. */
   query(sql: string): QueryResult {
     const text = Buffer.from(sql, 'utf8');

@@ -5,16 +5,18 @@
 
 import { type Address, type Env, PeriodicTask, type ResourceStack } from '../../../base/index.ts';
 import { flight, GrpcServer, type RpcCertificate } from '../../../base/rpc/index.ts';
+import type { TransferMemory } from '../../statement/transfer-memory.ts';
 import type { HttpProxies } from '../mysql/client-origin.ts';
 import type { SessionFactory } from '../mysql/session-port.ts';
 import { ClientSockets } from './client-sockets.ts';
 import { FlightService } from './flight-service.ts';
-import { IDLE_CHECK_MS } from './limits.ts';
+import { IDLE_CHECK_MS, MAX_MESSAGE_SHARE } from './limits.ts';
 import { Logins } from './logins.ts';
 
 export interface FlightOptions {
   readonly address: Address;
   readonly sessions: SessionFactory;
+  readonly transfers?: TransferMemory | undefined;
   newConnectionId(): number;
   /** If absent, connections are not encrypted. */
   readonly certificate?: RpcCertificate | undefined;
@@ -28,17 +30,19 @@ export interface FlightOptions {
 
 /** Starts the server and returns its address, with the actual port. The caller closes `opened`. */
 export async function openFlightServer(env: Env, options: FlightOptions, opened: ResourceStack): Promise<Address> {
-  const { address, sessions, certificate, proxies, version, newConnectionId } = options;
+  const { address, sessions, certificate, proxies, version, newConnectionId, transfers } = options;
   const arrow = await import('apache-arrow');
-  const context = { clock: env.clock, random: env.random, sessions, newConnectionId };
+  const isMemoryShort = (): boolean => (transfers?.results.waitingCount ?? 0) > 0;
+  const context = { clock: env.clock, random: env.random, sessions, newConnectionId, isMemoryShort };
   const sockets = new ClientSockets();
   const logins = opened.add(new Logins(context, { isEncrypted: certificate !== undefined, proxies, sockets }));
   opened
     .add(new PeriodicTask({ timers: env.timers, intervalMs: IDLE_CHECK_MS, round: () => logins.closeIdle() }))
     .start();
-  const server = opened.add(new GrpcServer({ security: certificate }));
+  const maxMessageBytes = transfers && Math.floor(transfers.limitBytes * MAX_MESSAGE_SHARE);
+  const server = opened.add(new GrpcServer({ security: certificate, maxMessageBytes }));
   server.onConnection((socket) => sockets.add(socket));
-  server.add(flight.FlightServiceDefinition, new FlightService({ arrow, logins, version }).handlers);
+  server.add(flight.FlightServiceDefinition, new FlightService({ arrow, logins, version, transfers }).handlers);
   options.onRenewal?.((renewed) => server.replaceCertificate(renewed));
   return server.listen(address);
 }

@@ -5,18 +5,29 @@
  */
 
 import type { ValueOrPromise } from '../../../base/index.ts';
-import type { Batch, FieldType, Operator, SpillableRowBuffer } from '../../../engine/index.ts';
+import {
+  type Batch,
+  batchBytes,
+  type FieldType,
+  forEachSequentially,
+  type Operator,
+  type SpillableRowBuffer,
+} from '../../../engine/index.ts';
 import type { OkResult, ResultColumn } from '../../statement/result.ts';
 import type { ResultWriter } from '../mysql/session-port.ts';
-import { MAX_UNREAD_RESULT_BATCHES } from './limits.ts';
+import { BATCH_TEXT_BYTES, MAX_UNREAD_RESULT_BATCHES, MAX_UNREAD_RESULT_BYTES } from './limits.ts';
 
 export class QueryResult implements ResultWriter {
+  /** A record batch is collected as values, and then exists as a message and as bytes for the socket. */
+  readonly buffering = { bytes: MAX_UNREAD_RESULT_BYTES + 2 * BATCH_TEXT_BYTES, copies: 2 };
   readonly #createBuffer: (types: readonly FieldType[]) => SpillableRowBuffer;
   #columns: readonly ResultColumn[] | undefined;
   /** A procedure may return several result sets. Only the first is kept. */
   #isExtraResultSet = false;
   #affectedRows = 0;
   #batches: Batch[] = [];
+  /** The size of the batches that were added since the reader last found none. */
+  #unreadBytes = 0;
   #spillBuffer: SpillableRowBuffer | undefined;
   #spillReader: Operator | undefined;
   #spillsRows = false;
@@ -45,11 +56,13 @@ export class QueryResult implements ResultWriter {
     if (this.#isExtraResultSet || this.#isAbandoned) return;
     if (this.#spillsRows) {
       this.#spillBuffer ??= this.#createBuffer((this.#columns ?? []).map(({ type }) => type));
-      return this.#spillBuffer.append(batch);
+      const buffer = this.#spillBuffer;
+      return forEachSequentially([...this.#batches.splice(0), batch], (rows) => buffer.append(rows));
     }
     this.#batches.push(batch);
     this.#wakeReaders();
-    if (this.#batches.length < MAX_UNREAD_RESULT_BATCHES) return;
+    this.#unreadBytes += batchBytes(batch);
+    if (this.#batches.length < MAX_UNREAD_RESULT_BATCHES && this.#unreadBytes < MAX_UNREAD_RESULT_BYTES) return;
     return new Promise((resolve) => {
       this.#resumeCallback = resolve;
     });
@@ -121,9 +134,12 @@ export class QueryResult implements ResultWriter {
     for (;;) {
       const batch = this.#batches.shift();
       if (batch !== undefined) {
-        this.#resumeQuery();
+        if (this.#unreadBytes < MAX_UNREAD_RESULT_BYTES) this.#resumeQuery();
         return batch;
       }
+      // The query continues only when large batches have been sent, because its reservation accounts for them.
+      this.#unreadBytes = 0;
+      this.#resumeQuery();
       if (this.#outcome !== undefined) {
         if (this.#outcome.error !== undefined) throw this.#outcome.error;
         return this.#nextSpilledBatch();

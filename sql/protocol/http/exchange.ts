@@ -24,8 +24,14 @@ export interface HttpExchange {
   readonly client: HttpClient;
   /** `name` is in lower case. */
   header(name: string): string | undefined;
-  /** Returns undefined if the body is longer than `maxBytes`. */
-  readBody(maxBytes: number): ValueOrPromise<Uint8Array | undefined>;
+  /**
+   * Returns undefined if the body is longer than `maxBytes`. A transport calls `reserve` with the body's size before it
+   * receives that much, waits for its promise, and passes its error on.
+   */
+  readBody(
+    maxBytes: number,
+    reserve: (bytes: number) => Promise<void> | undefined,
+  ): ValueOrPromise<Uint8Array | undefined>;
   /** Sends a part of a response with status 200. It returns a promise under backpressure, which never rejects. */
   write(headers: HttpHeaders, text: string): ValueOrPromise<void>;
   /** Sends the response, or its last part, in which case `status` and `headers` are ignored. */
@@ -34,6 +40,8 @@ export interface HttpExchange {
   readonly isAborted: boolean;
   /** The transport calls this when `isAborted` becomes true. */
   onAbort?: (() => void) | undefined;
+  /** Closes the connection if the response is waiting for the client to read. */
+  abortIfStalled?(): void;
 }
 
 /** The names of Vitess's error codes, which clients find in `error.body.code`. */
@@ -49,7 +57,7 @@ const ERROR_NUMBERS = {
   INVALID_ARGUMENT: [1048, 1064, 1065],
   NOT_FOUND: [1049, 1054, 1146],
   PERMISSION_DENIED: [1044, 1142, 1143, 1227],
-  RESOURCE_EXHAUSTED: [1040, 1153, 1203, 1226],
+  RESOURCE_EXHAUSTED: [1037, 1040, 1153, 1203, 1226],
   UNAUTHENTICATED: [1045, 1862, 3118, 3159, 3955],
   UNAVAILABLE: [1030, 1053],
   UNIMPLEMENTED: [1235],

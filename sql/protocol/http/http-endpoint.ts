@@ -9,6 +9,7 @@
 import { pause, SECOND_MS } from '../../../base/index.ts';
 import { SqlError, sqlErrors } from '../../../engine/index.ts';
 import { isRollback } from '../../statement/abandoned-transaction.ts';
+import type { RequestMemory, TransferMemory } from '../../statement/transfer-memory.ts';
 import type { VerifiedCredentials } from '../mysql/auth/plain-password.ts';
 import type { QueryStatistics } from '../mysql/query-statistics.ts';
 import {
@@ -69,6 +70,7 @@ export interface HttpEndpointOptions extends SessionPoolOptions {
   /** Returns the current value of a numeric global variable. */
   globalVariable(name: 'max_allowed_packet' | 'max_connections'): number;
   readonly figures: QueryStatistics;
+  readonly transfers?: TransferMemory | undefined;
   /** Absent if there are no other gateways. */
   readonly forwarder?: HttpForwarder | undefined;
   /** Called when a request fails for a reason that indicates a bug. The client gets error 1105. */
@@ -97,16 +99,20 @@ export class HttpEndpoint {
   /** Responds to a request. It never rejects. */
   async handle(exchange: HttpExchange): Promise<void> {
     let headers = JSON_HEADERS;
+    const memory = this.#options.transfers?.openRequest(() => {
+      if (exchange.isAborted) throw sqlErrors.queryInterrupted();
+    });
     this.#requestCount++;
     try {
       headers = this.#headersFor(exchange.header('origin'));
       if (exchange.method === 'OPTIONS') exchange.end(200, { ...headers, ...PREFLIGHT_HEADERS }, '{}');
-      else await this.#serve(exchange, headers);
+      else await this.#serve(exchange, headers, memory);
     } catch (error) {
       const refusal = error instanceof RequestError ? error : this.#recordError(error);
       exchange.end(statusOf(refusal), headers, `{"error":${errorJson(refusal)}}`);
     } finally {
       this.#requestCount--;
+      memory?.release();
     }
   }
 
@@ -120,7 +126,7 @@ export class HttpEndpoint {
     return { ...JSON_HEADERS, 'access-control-allow-origin': origin, vary: 'origin' };
   }
 
-  async #serve(exchange: HttpExchange, headers: HttpHeaders): Promise<void> {
+  async #serve(exchange: HttpExchange, headers: HttpHeaders, memory: RequestMemory | undefined): Promise<void> {
     const { globalVariable } = this.#options;
     const { method, path, client } = exchange;
     if (path !== EXECUTE_PATH && path !== CREATE_SESSION_PATH)
@@ -134,7 +140,8 @@ export class HttpEndpoint {
     if (login.credentials.hash.length === 0 && exchange.header('origin') !== undefined)
       throw new RequestError(401, 'UNAUTHENTICATED', 'A web page cannot use an account that has no password');
     const maxBytes = globalVariable('max_allowed_packet');
-    const body = await exchange.readBody(maxBytes);
+    // The body is decoded once more than a packet of the MySQL protocol.
+    const body = await exchange.readBody(maxBytes, (bytes) => memory?.reserve(2 * bytes));
     if (body === undefined) throw requestTooLarge(maxBytes);
     const { query, session: sent } = parseRequestBody(body);
     if (path === CREATE_SESSION_PATH) {
@@ -204,6 +211,7 @@ export class HttpEndpoint {
     const writer = new JsonResultWriter((text) => exchange.write(headers, text));
     let failure = '';
     session.markBusy();
+    session.onClose = () => exchange.abortIfStalled?.();
     exchange.onAbort = () => session.sql.onClientDisconnected();
     try {
       if (!exchange.isAborted) await session.execute(query, writer);
@@ -211,6 +219,7 @@ export class HttpEndpoint {
       failure = `,"error":${errorJson(this.#recordError(error))}`;
     }
     exchange.onAbort = undefined;
+    session.onClose = undefined;
     // The client cannot know whether the statement has run, so its transaction must not continue.
     if (exchange.isAborted) return void this.#pool.discard(session);
     const tookMs = env.clock.monotonicMs() - startedMs;

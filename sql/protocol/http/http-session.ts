@@ -20,6 +20,8 @@ export class HttpSession {
   readonly login: Login;
   /** The secret id of the session while it is pinned to one client. */
   id: string | undefined;
+  /** Called if the session is closed while it runs a statement. */
+  onClose: (() => void) | undefined;
   #history: RequestHistory | undefined;
   #expiresMs = Number.POSITIVE_INFINITY;
   #endedTransactions = 0;
@@ -115,6 +117,7 @@ export class HttpSession {
   /** Stops the running statement, and rolls back. */
   close(): Promise<void> {
     if (this.#closed === undefined) this.sql.interrupt();
+    this.onClose?.();
     this.#closed ??= this.enqueue(async () => this.sql.close());
     return this.#closed;
   }

@@ -87,6 +87,8 @@ function removeLengthPrefix(out: PacketBuffer, start: number): number {
 }
 
 export class JsonResultWriter implements ResultWriter {
+  /** A row exists in base64, as a string and as bytes. */
+  readonly buffering = { bytes: 3 * RESPONSE_PART_BYTES, copies: 3 };
   readonly #sendPart: (text: string) => ValueOrPromise<void>;
   /** The part of the response that has not been sent. */
   #text = '{"result":{';

@@ -47,6 +47,11 @@ export class CommandDispatcher {
     this.#statistics = statistics;
   }
 
+  /** The size of the requests that are kept for later commands. */
+  get keptBytes(): number {
+    return this.#statements.longDataBytes;
+  }
+
   /**
    * Runs one command and writes its response. Throws SqlError or MalformedPacketError, which the connection sends as an
    * error packet.
@@ -67,7 +72,7 @@ export class CommandDispatcher {
       case Command.STMT_RESET:
         return this.#statements.reset(payload);
       case Command.STMT_FETCH:
-        return this.#statements.fetch(payload);
+        return this.#statements.fetch(payload, session);
       case Command.PING:
         return this.#writer.ok(EMPTY_OK, false);
       case Command.INIT_DB:

@@ -2,7 +2,7 @@
  * One client connection: the greeting, TLS, authentication, and then commands in sequence.
  *
  * At most one command runs at a time. Packets that arrive meanwhile are buffered, and the socket is paused if too many
- * accumulate. The responses to all commands that arrived in one socket read are sent in one write. Invalid input can
+ * accumulate. It is also paused while a large packet waits for memory. The responses to all commands that arrived in one socket read are sent in one write. Invalid input can
  * affect only this connection.
  */
 
@@ -27,7 +27,12 @@ import {
   SERVER_CAPABILITIES,
   writeGreeting,
 } from './handshake.ts';
-import { MAX_BUFFERED_INPUT_BYTES, MAX_HANDSHAKE_PACKET_BYTES, MAX_QUEUED_OUTPUT_BYTES } from './limits.ts';
+import {
+  FLUSH_THRESHOLD_BYTES,
+  MAX_BUFFERED_INPUT_BYTES,
+  MAX_HANDSHAKE_PACKET_BYTES,
+  MAX_QUEUED_OUTPUT_BYTES,
+} from './limits.ts';
 import type { ResultCharset } from './messages/result-charset.ts';
 import { EMPTY_OK, PacketResultWriter, type ResponseOutput } from './messages/result-writer.ts';
 import type { QueryStatistics } from './query-statistics.ts';
@@ -79,10 +84,13 @@ export class Connection implements TransportListener, ResponseOutput, Connection
   #collationId = 255;
   #busy = false;
   #paused = false;
+  /** The next packet is not read until its memory is reserved. */
+  #isWaitingForMemory = false;
   /** Set while a multi-packet exchange (authentication, LOCAL INFILE) waits for the client. */
   #packetWaiter: { readonly resolve: (packet: Buffer) => void; readonly reject: (error: Error) => void } | undefined;
   readonly #drainWaiters: (() => void)[] = [];
   #closeAfterResponse = false;
+  #isKilled = false;
   /** The server is shutting down, so the connection closes as soon as it has no open transaction. */
   #isShuttingDown = false;
   /** Set while the client reads the binlog. Its input is then ignored. */
@@ -279,17 +287,62 @@ export class Connection implements TransportListener, ResponseOutput, Connection
     try {
       if (this.#phase === 'handshake') this.#pushHandshakeBytes(chunk);
       else if (this.#compression === undefined) this.#splitter.push(chunk);
-      else for (const inner of this.#compression.decode(chunk)) this.#splitter.push(inner);
+      else this.#compression.push(chunk);
     } catch (error) {
       this.#failConnection(error);
       return;
     }
     this.#processBufferedPackets();
-    const isWanted = !this.#busy || this.#packetWaiter !== undefined;
-    if (!isWanted && !this.#paused && this.#splitter.bufferedBytes > MAX_BUFFERED_INPUT_BYTES) {
+    if (!this.#wantsPacket && !this.#paused && this.#bufferedInputBytes > MAX_BUFFERED_INPUT_BYTES) {
       this.#paused = true;
       this.#transport?.pause();
     }
+  }
+
+  get #bufferedInputBytes(): number {
+    return this.#splitter.bufferedBytes + (this.#compression?.bufferedBytes ?? 0);
+  }
+
+  /** The connection is idle and its client reads the responses, or an exchange is waiting for the client. */
+  get #wantsPacket(): boolean {
+    if (this.#isWaitingForMemory) return false;
+    return this.#packetWaiter !== undefined || (!this.#busy && this.#drainWaitStartedMs === 0);
+  }
+
+  /** Returns the next packet if it is complete and its memory is reserved. Throws MalformedPacketError. */
+  #nextPacket(): SplitResult | undefined {
+    for (;;) {
+      if (!this.#reserveInput(this.#splitter.announcedBytes)) return undefined;
+      const result = this.#splitter.next();
+      if (result !== undefined) return result;
+      // The header of a further frame may have raised the size.
+      if (!this.#reserveInput(Math.max(this.#splitter.announcedBytes, this.#compression?.announcedBytes ?? 0)))
+        return undefined;
+      const plain = this.#compression?.decodeNext();
+      if (plain === undefined) return undefined;
+      if (plain.length > 0) this.#splitter.push(plain);
+    }
+  }
+
+  /** Returns false if the input has to wait for memory. If the wait fails, the connection is closed with the error. */
+  #reserveInput(bytes: number): boolean {
+    const wait = bytes === 0 ? undefined : this.#session?.transfers?.request.reserve(bytes, this.#dispatcher.keptBytes);
+    if (wait === undefined) return true;
+    this.#isWaitingForMemory = true;
+    wait.then(
+      () => {
+        this.#isWaitingForMemory = false;
+        this.#lastActivityMs = this.#host.env.clock.monotonicMs();
+        this.#processBufferedPackets();
+      },
+      (error: SqlError) => {
+        this.out.sequence = (this.#splitter.lastSequence + 1) & 0xff;
+        this.#closeAfterResponse = true;
+        if (this.#packetWaiter === undefined) this.#failConnection(error);
+        else this.#rejectPacketWaiter(error);
+      },
+    );
+    return false;
   }
 
   #pushHandshakeBytes(chunk: Buffer): void {
@@ -305,9 +358,15 @@ export class Connection implements TransportListener, ResponseOutput, Connection
 
   /** Dispatches buffered packets while the connection is idle or an exchange is waiting for one. */
   #processBufferedPackets(): void {
-    while (this.#packetWaiter !== undefined || !this.#busy) {
+    while (this.#wantsPacket) {
       if (this.#phase === 'closed' || this.#phase === 'closing') return;
-      const result = this.#splitter.next();
+      let result: SplitResult | undefined;
+      try {
+        result = this.#nextPacket();
+      } catch (error) {
+        this.#failConnection(error);
+        return;
+      }
       if (result === undefined) break;
       if (result.kind !== 'packet') {
         this.#failConnection(
@@ -328,14 +387,26 @@ export class Connection implements TransportListener, ResponseOutput, Connection
         return;
       }
       this.#runCommand(result.payload);
+      if (!this.#busy && this.out.position >= FLUSH_THRESHOLD_BYTES) this.#flushResponses();
     }
-    if (!this.#busy) this.#flushNow();
+    if (!this.#busy) this.#flushResponses();
     if (this.#isShuttingDown) this.#closeWhenIdle();
     // Resume reading if a waiter or the next command needs more input.
-    if (this.#paused && (!this.#busy || this.#packetWaiter !== undefined)) {
+    if (this.#paused && this.#wantsPacket) {
       this.#paused = false;
       this.#transport?.resume();
     }
+  }
+
+  /** Flushes the responses of finished commands. Further commands wait while too many are unread. */
+  #flushResponses(): void {
+    this.#flushNow();
+    if (this.#drainWaitStartedMs > 0 || (this.#transport as Transport).queuedBytes <= MAX_QUEUED_OUTPUT_BYTES) return;
+    this.#drainWaitStartedMs = this.#host.env.clock.monotonicMs();
+    this.#drainWaiters.push(() => {
+      this.#drainWaitStartedMs = 0;
+      this.#processBufferedPackets();
+    });
   }
 
   /** Flushes the output and waits for the client's reply. */
@@ -383,8 +454,7 @@ export class Connection implements TransportListener, ResponseOutput, Connection
       this.#sendError(error);
     }
     if (done === undefined) {
-      this.#queryDone();
-      this.#busy = false;
+      this.#endCommand();
       if (this.#closeAfterResponse) this.#flushAndClose();
       return;
     }
@@ -402,9 +472,16 @@ export class Connection implements TransportListener, ResponseOutput, Connection
     this.#queryStartedMs = 0;
   }
 
-  #commandDone(): void {
+  #endCommand(): void {
     this.#queryDone();
     this.#busy = false;
+    // One compressed frame may have had many packets.
+    const unreadBytes = this.#compression === undefined ? 0 : this.#splitter.bufferedBytes;
+    this.#session?.transfers?.request.release(this.#dispatcher.keptBytes + unreadBytes);
+  }
+
+  #commandDone(): void {
+    this.#endCommand();
     if (this.#phase === 'closed') {
       this.#closeSession();
       return;
@@ -459,6 +536,7 @@ export class Connection implements TransportListener, ResponseOutput, Connection
   flush(): ValueOrPromise<void> {
     this.#flushNow();
     const transport = this.#transport as Transport;
+    if (this.#isKilled && transport.queuedBytes > MAX_QUEUED_OUTPUT_BYTES) this.destroy();
     this.#throwIfDisconnected();
     if (transport.closed || transport.queuedBytes <= MAX_QUEUED_OUTPUT_BYTES) return undefined;
     this.#drainWaitStartedMs = this.#host.env.clock.monotonicMs();
@@ -502,8 +580,10 @@ export class Connection implements TransportListener, ResponseOutput, Connection
   // ---- ConnectionControl, used by the session ----
 
   disconnect(): void {
+    this.#isKilled = true;
     this.#closeAfterResponse = true;
-    if (this.#binlogEventStream !== undefined) {
+    // A client that does not read would never get the rest of the response.
+    if (this.#binlogEventStream !== undefined || this.#drainWaitStartedMs > 0) {
       this.destroy();
       return;
     }
@@ -554,7 +634,7 @@ export class Connection implements TransportListener, ResponseOutput, Connection
 
   /** Closes if the connection is idle. A command that has partly arrived counts as started. */
   #closeWhenIdle(): void {
-    if (this.#busy || this.#phase !== 'command' || this.#splitter.bufferedBytes > 0) return;
+    if (this.#busy || this.#phase !== 'command' || this.#bufferedInputBytes > 0) return;
     if ((this.statusFlags() & Status.IN_TRANS) !== 0) return;
     this.out.sequence = 0;
     this.#writer.error(sqlErrors.serverShutdown());
@@ -576,11 +656,13 @@ export class Connection implements TransportListener, ResponseOutput, Connection
       if (nowMs - this.#drainWaitStartedMs > limitMs) this.destroy();
       return;
     }
-    if (this.#phase !== 'command') return;
-    if (this.#packetWaiter !== undefined) {
+    if (this.#phase !== 'command' || this.#isWaitingForMemory) return;
+    const isInsidePacket = !this.#busy && this.#bufferedInputBytes + this.#splitter.announcedBytes > 0;
+    if (this.#packetWaiter !== undefined || isInsidePacket) {
       if (idleMs <= Number(this.#session?.protocolVariable('net_read_timeout') ?? 30) * 1000) return;
       this.#closeAfterResponse = true;
-      this.#rejectPacketWaiter(sqlErrors.netReadInterrupted());
+      if (isInsidePacket) this.#failConnection(sqlErrors.netReadInterrupted());
+      else this.#rejectPacketWaiter(sqlErrors.netReadInterrupted());
       return;
     }
     if (this.#busy) return;

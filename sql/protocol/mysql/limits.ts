@@ -13,7 +13,7 @@ export const MAX_PROXY_HEADER_BYTES = 4096;
 export const MAX_PACKET_BYTES = 1024 * 1024 * 1024;
 
 /** Unread input kept while a command runs; beyond it the socket is paused. */
-export const MAX_BUFFERED_INPUT_BYTES = 1024 * 1024;
+export const MAX_BUFFERED_INPUT_BYTES = 128 * 1024;
 
 /** A response is handed to the socket once it holds this many bytes, or when it is complete. */
 export const FLUSH_THRESHOLD_BYTES = 64 * 1024;
@@ -21,8 +21,11 @@ export const FLUSH_THRESHOLD_BYTES = 64 * 1024;
 /** The flush threshold for a binlog client. */
 export const STREAM_FLUSH_BYTES = 256 * 1024;
 
-/** When more than this is queued in the socket, `rows` applies backpressure to the session. */
-export const MAX_QUEUED_OUTPUT_BYTES = 1024 * 1024;
+/** When more than this is queued in the socket, `rows` applies backpressure, and the next command waits. */
+export const MAX_QUEUED_OUTPUT_BYTES = 96 * 1024;
+
+/** The long data of all statements of a connection, as a multiple of max_allowed_packet. More raises 1037. */
+export const MAX_LONG_DATA_PACKETS = 2;
 
 /** Output buffers kept for reuse, and their size. */
 export const POOLED_BUFFERS = 256;

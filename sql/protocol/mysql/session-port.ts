@@ -20,6 +20,7 @@ import type { DumpClient } from '../../statement/binary-log.ts';
 import type { IsolationLevel } from '../../statement/isolation-level.ts';
 import type { OkResult, ResultColumn } from '../../statement/result.ts';
 import type { StatusCounters } from '../../statement/status-counters.ts';
+import type { OutputBuffering, SessionTransfers } from '../../statement/transfer-memory.ts';
 import type { ResultCharset } from './messages/result-charset.ts';
 import type { TlsVersion } from './tls-versions.ts';
 import { Status } from './wire/constants.ts';
@@ -43,6 +44,8 @@ export interface ResultWriter {
   end(warnings: number, moreResults: boolean, written?: OkResult): void;
   /** The protocol in which `rows` also accepts `EncodedRows`. If absent, it accepts only values. */
   readonly rowFormat?: RowFormat | undefined;
+  /** The default is that of the MySQL protocol. */
+  readonly buffering?: OutputBuffering | undefined;
 }
 
 export type RowFormat = 'text' | 'binary';
@@ -95,6 +98,8 @@ export interface SqlSession {
   readonly connectionId: number;
   /** The session's status counters, to which the protocol adds its bytes and commands. */
   readonly counters?: StatusCounters;
+  /** The protocol reserves memory here for requests, and for output that no statement accounts for. */
+  readonly transfers?: Pick<SessionTransfers, 'request' | 'reserveOutput' | 'endStatement'> | undefined;
   /** SERVER_STATUS_* flags that the session knows: IN_TRANS, AUTOCOMMIT, NO_BACKSLASH_ESCAPES, IN_TRANS_READONLY. */
   statusFlags(): number;
   /** COM_QUERY. `sql` is a view of the packet in the client's character set, valid until the call settles. Throws SqlError. */

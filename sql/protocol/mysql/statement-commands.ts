@@ -6,7 +6,7 @@
 import { appendTo, chain, defined, type ValueOrPromise } from '../../../base/index.ts';
 import { forEachSequentially, type SqlError, sqlErrors } from '../../../engine/index.ts';
 import type { CommandConnection } from './command-dispatcher.ts';
-import { MAX_STATEMENTS_PER_CONNECTION } from './limits.ts';
+import { MAX_LONG_DATA_PACKETS, MAX_STATEMENTS_PER_CONNECTION } from './limits.ts';
 import { type ParameterTypes, readParameters } from './messages/bound-parameters.ts';
 import { Cursor, CursorWriter } from './messages/cursor.ts';
 import { parameterColumns } from './messages/parameter-columns.ts';
@@ -35,6 +35,8 @@ export class StatementCommands {
   readonly #connection: CommandConnection;
   readonly #writer: PacketResultWriter;
   readonly #statements = new Map<number, Statement>();
+  /** The size of the long data of all statements. */
+  longDataBytes = 0;
 
   constructor(connection: CommandConnection, writer: PacketResultWriter) {
     this.#connection = connection;
@@ -44,6 +46,7 @@ export class StatementCommands {
   clear(): ValueOrPromise<void> {
     const statements = [...this.#statements.values()];
     this.#statements.clear();
+    this.longDataBytes = 0;
     return forEachSequentially(statements, closeCursor);
   }
 
@@ -90,8 +93,10 @@ export class StatementCommands {
     const statement = this.#statementById(id);
     const flags = reader.u8();
     reader.skip(4);
-    const { longData, longDataError } = statement;
-    forgetLongData(statement);
+    const { longData, longDataBytes, longDataError } = statement;
+    const wait = longData && session.transfers?.request.reserve(longDataBytes, this.longDataBytes - longDataBytes);
+    if (wait !== undefined) return wait.then(() => this.execute(payload, session), this.#forgetAndThrow(statement));
+    this.#forgetLongData(statement);
     const closed = closeCursor(statement);
     if (longDataError !== undefined) throw longDataError;
     const bound = readParameters(reader, statement.parameterCount, statement.types, longData, session.clientCharset());
@@ -126,18 +131,21 @@ export class StatementCommands {
     }
   }
 
-  fetch(payload: Buffer): ValueOrPromise<void> {
+  async fetch(payload: Buffer, { transfers }: SqlSession): Promise<void> {
     const reader = new PayloadReader(payload, 1);
     const id = reader.u32();
     const count = reader.u32();
     const statement = this.#statementById(id);
     const { cursor } = statement;
     if (cursor === undefined) throw sqlErrors.statementHasNoOpenCursor(id);
-    return chain(cursor.fetch(count, this.#connection.out), () =>
-      chain(cursor.exhausted ? closeCursor(statement) : undefined, () =>
-        this.#writer.endWithStatus(0, cursor.exhausted ? Status.LAST_ROW_SENT : Status.CURSOR_EXISTS),
-      ),
-    );
+    try {
+      await transfers?.reserveOutput(cursor.largestBatchBytes);
+      await cursor.fetch(count, this.#writer);
+    } finally {
+      transfers?.endStatement();
+    }
+    if (cursor.exhausted) await closeCursor(statement);
+    this.#writer.endWithStatus(0, cursor.exhausted ? Status.LAST_ROW_SENT : Status.CURSOR_EXISTS);
   }
 
   close(payload: Buffer, session: SqlSession): ValueOrPromise<void> {
@@ -145,13 +153,14 @@ export class StatementCommands {
     const statement = this.#statements.get(id);
     if (statement === undefined) return;
     this.#statements.delete(id);
+    this.#forgetLongData(statement);
     session.closeStatement(id);
     return closeCursor(statement);
   }
 
   reset(payload: Buffer): ValueOrPromise<void> {
     const statement = this.#statementById(new PayloadReader(payload, 1).u32());
-    forgetLongData(statement);
+    this.#forgetLongData(statement);
     return chain(closeCursor(statement), () => this.#writer.ok(EMPTY_OK, false));
   }
 
@@ -164,21 +173,36 @@ export class StatementCommands {
     if (parameter >= statement.parameterCount)
       statement.longDataError = sqlErrors.wrongArguments(PRECHECK_FUNCTION_NAME);
     const data = reader.rest();
-    statement.longDataBytes += data.length;
-    if (statement.longDataBytes > Number(session.protocolVariable('max_allowed_packet'))) {
-      statement.longDataError = sqlErrors.netPacketTooLarge();
-      statement.longData = undefined;
+    const maxBytes = Number(session.protocolVariable('max_allowed_packet'));
+    let error = statement.longDataError;
+    if (statement.longDataBytes + data.length > maxBytes) error = sqlErrors.netPacketTooLarge();
+    else if (this.longDataBytes + data.length > MAX_LONG_DATA_PACKETS * maxBytes)
+      error ??= sqlErrors.outOfMemory(data.length);
+    if (error !== undefined) {
+      this.#forgetLongData(statement);
+      statement.longDataError = error;
+      return;
     }
-    if (statement.longDataError !== undefined) return;
+    statement.longDataBytes += data.length;
+    this.longDataBytes += data.length;
     statement.longData ??= new Map();
-    appendTo(statement.longData, parameter, data);
+    // A view would keep the whole chunk in which a short packet has arrived.
+    appendTo(statement.longData, parameter, 2 * data.length < data.buffer.byteLength ? Buffer.from(data) : data);
   }
-}
 
-function forgetLongData(statement: Statement): void {
-  statement.longData = undefined;
-  statement.longDataBytes = 0;
-  statement.longDataError = undefined;
+  #forgetLongData(statement: Statement): void {
+    this.longDataBytes -= statement.longDataBytes;
+    statement.longData = undefined;
+    statement.longDataBytes = 0;
+    statement.longDataError = undefined;
+  }
+
+  #forgetAndThrow(statement: Statement): (error: unknown) => never {
+    return (error) => {
+      this.#forgetLongData(statement);
+      throw error;
+    };
+  }
 }
 
 function closeCursor(statement: Statement): ValueOrPromise<void> {

@@ -96,7 +96,7 @@ export async function dumpLog(session: DumpSession, command: DumpCommand, open: 
     filterStatement: statementFilterOf(globals, identity),
   };
   const startedTs = await gateways.replicaStartTs();
-  const reader = new BinlogDumpReader(client, request);
+  const reader = new BinlogDumpReader(client, request, session.transfers);
   session.process.reader = reader;
   replicas.startDump(session.process.connectionId, { ...identity, reader, startedTs });
   // Errors are ignored, because an unreachable gateway cannot keep a dump connection alive.

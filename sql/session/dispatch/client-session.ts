@@ -38,6 +38,7 @@ export class ClientSession implements ReusableSession {
   readonly connectionId: number;
   readonly session: FullSession;
   readonly counters: StatusCounters;
+  readonly transfers: ReusableSession['transfers'];
   readonly #dispatcher: StatementDispatcher;
   #loginState: LoginState | undefined;
 
@@ -48,6 +49,7 @@ export class ClientSession implements ReusableSession {
       programs: new SessionPrograms(session),
     }));
     this.counters = this.session.usage.counters;
+    this.transfers = this.session.transfers;
     this.#dispatcher = this.session.statements as StatementDispatcher;
   }
 

@@ -221,6 +221,7 @@ export async function openServerContext(
     statementMemoryBytes: options.memory?.statementBytes ?? shares.statementBytes,
     transactionBytes: Math.min(options.memory?.transactionBytes ?? MAX_TRANSACTION_BYTES, MAX_TRANSACTION_BYTES),
     memoryBudget: options.memoryBudget,
+    transfers: options.transfers,
     cluster: options.cluster,
     members,
     offload,
@@ -239,7 +240,9 @@ export async function openServerContext(
       return announcedVersion.text;
     },
   };
-  options.memoryBudget?.trackStatementUsage(context.memory);
+  const { memoryBudget, transfers } = options;
+  memoryBudget?.trackStatementUsage(context.memory);
+  if (transfers !== undefined) memoryBudget?.trackUsage('transfers', () => transfers.usedBytes);
   return context;
 }
 

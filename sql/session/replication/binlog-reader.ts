@@ -5,6 +5,7 @@
 
 import { SqlError, sqlErrors } from '../../../engine/index.ts';
 import type { BinaryLog, DumpClient, DumpRequest, LogPosition } from '../../statement/binary-log.ts';
+import type { SessionTransfers } from '../../statement/transfer-memory.ts';
 
 /** Offsets of the event fields that this class reads. */
 const EVENT_TYPE_OFFSET = 4;
@@ -13,6 +14,8 @@ const HEADER_BYTES = 19;
 const ROTATE_EVENT_TYPE = 4;
 const ROTATE_FILE_NAME_OFFSET = HEADER_BYTES + 8;
 const CHECKSUM_BYTES = 4;
+/** About what a dump has read ahead and queued, besides its current event. */
+const DUMP_BUFFER_BYTES = 1 << 20;
 
 export const DUPLICATE_REPLICA_MESSAGE =
   'A replica with the same server_uuid/server_id as this replica has connected to the source';
@@ -20,6 +23,7 @@ export const DUPLICATE_REPLICA_MESSAGE =
 export class BinlogDumpReader implements DumpClient {
   readonly #client: DumpClient;
   readonly #request: DumpRequest;
+  readonly #transfers: SessionTransfers | undefined;
   #wake: (() => void) | undefined;
   /** Aborts a wait for a slow client. */
   #abortClientWait: (() => void) | undefined;
@@ -30,7 +34,8 @@ export class BinlogDumpReader implements DumpClient {
   /** The commit time of the last event sent, in Unix seconds. */
   seconds = 0;
 
-  constructor(client: DumpClient, request: DumpRequest) {
+  constructor(client: DumpClient, request: DumpRequest, transfers?: SessionTransfers) {
+    this.#transfers = transfers;
     this.#client = client;
     this.#request = request;
   }
@@ -105,15 +110,17 @@ export class BinlogDumpReader implements DumpClient {
     this.#client.onDisconnect(() => this.#notifyGone());
   }
 
-  /** Sends an event. `stop` ends any wait for the client. */
+  /** Sends an event. `stop` ends any wait for the client. Throws error 1037 if too many clients are behind. */
   send(event: Uint8Array): Promise<void> | undefined {
     this.#trackPosition(Buffer.from(event.buffer, event.byteOffset, event.byteLength));
     const sent = this.#client.send(event);
     if (sent === undefined) return undefined;
-    return new Promise((resolve, reject) => {
+    const wait = new Promise<void>((resolve, reject) => {
       this.#abortClientWait = resolve;
       sent.then(resolve, reject);
     });
+    // A replica must not fall behind because other clients are slow, so it never waits for memory.
+    return this.#transfers?.holdUntilSent(DUMP_BUFFER_BYTES + 2 * event.length, wait) ?? wait;
   }
 
   #trackPosition(event: Buffer): void {

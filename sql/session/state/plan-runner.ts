@@ -25,7 +25,7 @@ import {
   type StatementOutcome,
 } from '../../statement/statement-context.ts';
 import { MAX_STATEMENT_ATTEMPTS } from './limits.ts';
-import { drain, withJsonFormatted } from './result-delivery.ts';
+import { type BatchSink, drain, resultBytes, withJsonFormatted } from './result-delivery.ts';
 import type { ResultDestination, SessionWith } from './session.ts';
 import { StatementRun } from './statement-run.ts';
 import { StatementWaits } from './statement-waits.ts';
@@ -248,6 +248,7 @@ export class PlanRunner {
     counter.rowsExamined += run.rowsExamined;
     counter.bytesExamined += run.bytesExamined;
     run.releaseMemory();
+    if (outer === undefined) this.#session.transfers?.endStatement();
   }
 
   #deadlineMs(plan: ExecutablePlan, kind: StatementKind): number {
@@ -284,7 +285,11 @@ export class PlanRunner {
   #execute(plan: ExecutablePlan, run: StatementRun, { writer }: ResultDestination): ValueOrPromise<StatementOutcome> {
     if (plan.checks !== undefined) for (const check of plan.checks) check(run);
     run.acceptsStoredRows = writer.rowFormat !== undefined && plan.columns.length > 0;
-    return this.#session.server.offload?.execute(plan, run, this.#session, writer) ?? plan.execute(run);
+    const offloaded = this.#session.server.offload?.execute(plan, run, this.#session, writer);
+    if (offloaded !== undefined) return offloaded;
+    const isPlainQuery = !plan.isWrite && run.statementKind === 'select' && !this.#session.transaction.locksReads;
+    run.isRestartable = isPlainQuery && run.parent === undefined && !run.hasSentColumns;
+    return plan.execute(run);
   }
 
   /** Takes the metadata locks of a query whose plain reads lock rows. A write takes its own. */
@@ -329,16 +334,35 @@ export class PlanRunner {
       if (from === batch.length) return undefined;
       if (!run.hasSentColumns) writer.columns(outcome.columns, answer.more);
       run.hasSentColumns = true;
+      run.isRestartable = false;
       run.sentRows = seen;
       return writer.rows(from === 0 ? batch : sliceBatch(batch, from, batch.length));
     };
     const pause = () => run.yieldIfDue();
-    const rows = drain(outcome.source, (batch) => withJsonFormatted(batch, send, pause), pause);
+    const rows = drain(
+      outcome.source,
+      this.#admitted(run, answer, (batch) => withJsonFormatted(batch, send, pause)),
+      pause,
+    );
     const finish = (count: number): ValueOrPromise<void> => {
       if (!run.hasSentColumns) writer.columns(outcome.columns, answer.more);
       return this.#endResultSet(run.foundRows ?? count, answer);
     };
     return isPromise(rows) ? rows.then(finish) : finish(rows);
+  }
+
+  /** Returns a sink that waits for the memory of each batch before it passes it to `send`. */
+  #admitted(run: StatementRun, { writer }: Pick<ResultDestination, 'writer'>, send: BatchSink): BatchSink {
+    const { transfers } = this.#session;
+    if (transfers === undefined) return send;
+    return (batch) => {
+      const wait = transfers.holdOutput(run, batch.length, resultBytes(batch), writer.buffering);
+      if (wait === undefined) return send(batch);
+      return wait.then(() => {
+        transfers.checkFailure();
+        return send(batch);
+      });
+    };
   }
 
   #deliverOk(outcome: StatementOutcome & { readonly kind: 'ok' }, answer: ResultDestination): void {
@@ -360,7 +384,8 @@ export class PlanRunner {
       writer.columns(transaction.pendingFormats?.applyTo(columns) ?? columns, more);
       run.hasSentColumns = true;
       this.rowsReturned += rows.length;
-      await drain(rows.reader(), (batch) => withJsonFormatted(batch, (ready) => writer.rows(ready), pause), pause);
+      const send: BatchSink = (batch) => withJsonFormatted(batch, (ready) => writer.rows(ready), pause);
+      await drain(rows.reader(), this.#admitted(run, { writer }, send), pause);
     } finally {
       await rows.close();
     }
@@ -385,7 +410,8 @@ export class PlanRunner {
       const count = await drain(outcome.source, (batch) => held.append(batch), pause);
       answer.writer.columns(outcome.columns, answer.more);
       run.hasSentColumns = true;
-      await drain(held.reader(), (batch) => answer.writer.rows(batch), pause);
+      const send = this.#admitted(run, answer, (batch) => answer.writer.rows(batch));
+      await drain(held.reader(), send, pause);
       await this.#endResultSet(run.foundRows ?? count, answer);
     } finally {
       await held.close();

@@ -11,7 +11,8 @@ import {
   type ValueOrPromise,
   type YieldPoint,
 } from '../../../base/index.ts';
-import { type Batch, LargeJson, type Operator, StoredBatch } from '../../../engine/index.ts';
+import { type Batch, batchBytes, LargeJson, type Operator, StoredBatch } from '../../../engine/index.ts';
+import type { EncodedRows } from '../../protocol/mysql/session-port.ts';
 
 export type BatchSink = (batch: Batch) => ValueOrPromise<void>;
 
@@ -92,6 +93,12 @@ function closeQuietly(source: Operator): ValueOrPromise<void> {
     reportIfBug(error);
     return undefined;
   }
+}
+
+/** Returns about the size of the rows, without decoding them. */
+export function resultBytes(batch: Batch): number {
+  if (batch instanceof StoredBatch) return batch.sizeBytes;
+  return (batch as Partial<EncodedRows>).packets?.length ?? batchBytes(batch);
 }
 
 /** Calls `sink`, after formatting the batch's large JSON documents in time slices. */

@@ -14,6 +14,7 @@ import type { Backups } from '../../statement/backups.ts';
 import type { BinaryLog } from '../../statement/binary-log.ts';
 import type { EventDecoder } from '../../statement/event-decoder.ts';
 import type { MemoryAccount } from '../../statement/memory-account.ts';
+import type { TransferMemory } from '../../statement/transfer-memory.ts';
 import type { ClockHistory } from '../cluster/clock-history.ts';
 import type { ClusterMembers } from '../cluster/cluster-members.ts';
 import type { GatewayGroup } from '../cluster/gateway-group.ts';
@@ -70,6 +71,8 @@ export interface ServerServices {
   readonly openDecoder?: (() => EventDecoder) | undefined;
   /** The layer adds its parts to this budget, and shows all parts in performance_schema. */
   readonly memoryBudget?: MemoryBudget | undefined;
+  /** If absent, the data that is in transit for clients has no common limit. */
+  readonly transfers?: TransferMemory | undefined;
 }
 
 /**

@@ -94,6 +94,7 @@ export function openTransactionControl(session: Session): TransactionControl {
       files: server.memory.files,
       memoryBytes: memoryShares(env.host).transactionKeysBytes,
       valueBytes: memoryShares(env.host).bufferBytes,
+      mayKeep: (bytes) => session.transfers?.mayKeepWrites(bytes) ?? true,
     },
     checkInterrupted: () => session.planRunner.checkInterrupted(),
     waits: new InterruptibleWaits(env.timers),
@@ -103,6 +104,10 @@ export function openTransactionControl(session: Session): TransactionControl {
     joined: (transaction, joined) =>
       server.sharedPlanner.catalog.locks.metadataLocks.transferLocks(transaction, joined),
     claimGtid: (transaction) => session.gtidNext.claimIn(transaction),
-    ended: (transaction) => server.sharedPlanner.catalog.locks.metadataLocks.release(transaction),
+    reserveMemory: (transaction) => session.transfers?.reserveCommit(transaction.sizeBytes),
+    ended: (transaction) => {
+      session.transfers?.endTransaction();
+      server.sharedPlanner.catalog.locks.metadataLocks.release(transaction);
+    },
   });
 }

@@ -161,6 +161,7 @@ export class SessionProcess implements Process {
 
   #statementStage(): string {
     const { locks, planRunner, server, transaction } = this.#session;
+    if (this.#session.transfers?.isWaiting === true) return 'Waiting for memory';
     if (this.#command === 'Sleep') return '';
     if (this.turn?.isWaiting === true) return 'Waiting for its resource group';
     if (locks.stage !== undefined) return locks.stage;
@@ -326,6 +327,7 @@ export class SessionProcess implements Process {
   end(error?: SqlError): void {
     this.turn?.end(this.#session.planRunner);
     this.turn = undefined;
+    this.#session.transfers?.endStatement();
     const endedMs = this.#session.env.clock.monotonicMs();
     const isStatement = this.#command === 'Query' || this.#command === 'Execute';
     if (isStatement && this.connectionId !== INTERNAL_CONNECTION_ID) {

@@ -12,6 +12,8 @@ import type { SessionAccess } from '../../schema/privilege/session-access.ts';
 import type { ChangeMetadata } from '../../statement/binlog-metadata.ts';
 import type { ReplicatedStep } from '../../statement/replica-progress.ts';
 import type { ExplicitSessionLocks } from '../../statement/statement-context.ts';
+import type { SessionTransfers } from '../../statement/transfer-memory.ts';
+import { INTERNAL_CONNECTION_ID } from '../monitoring/process-list.ts';
 import { SessionUsage } from '../monitoring/session-usage.ts';
 import { PreparedStatements } from '../plan-cache/prepared-statements.ts';
 import { withStatementText } from './binlog-metadata.ts';
@@ -66,6 +68,8 @@ export class Session {
   readonly state: SessionState;
   readonly process: SessionProcess;
   readonly usage: SessionUsage;
+  /** Undefined for the server's own sessions, which clients must not be able to hold up. */
+  readonly transfers: SessionTransfers | undefined;
   readonly transaction: TransactionControl;
   readonly xa: XaState;
   readonly gtidNext: GtidNext;
@@ -100,6 +104,8 @@ export class Session {
     this.login = login;
     this.access = login.access;
     this.usage = new SessionUsage(server.status, server.env.clock);
+    if (identity.connectionId !== INTERNAL_CONNECTION_ID)
+      this.transfers = server.transfers?.openSession(() => this.checkKilled());
     this.gtidNext = new GtidNext(full);
     this.state = createSessionState(full);
     this.plans = new SessionPlans(full);
@@ -206,6 +212,7 @@ export class Session {
 
   close(): ValueOrPromise<void> {
     this.process.close();
+    this.transfers?.close();
     const leftXa = this.xa.onSessionEnd();
     this.locks.close();
     this.state.userVariables.clear();

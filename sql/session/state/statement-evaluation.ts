@@ -160,7 +160,7 @@ export class StatementEvaluation extends StatementFrame implements EvaluationCon
 
   get spill(): SpillSpace | undefined {
     const { files } = this.#session.server.memory;
-    if (files !== undefined) this.#spill ??= new StatementSpill(files, this.#session, () => this.heldBytes);
+    if (files !== undefined) this.#spill ??= new StatementSpill(files, this.#session, this);
     return this.#spill;
   }
 

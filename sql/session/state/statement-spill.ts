@@ -7,6 +7,7 @@
 
 import { defined, type TemporaryFile, type TemporaryFiles } from '../../../base/index.ts';
 import type { SpillPurpose, SpillSpace } from '../../../engine/index.ts';
+import type { StatementFrame } from '../../statement/frame.ts';
 import { findVariable } from '../variables/variable-definition.ts';
 import type { EvaluatingSession } from './statement-evaluation.ts';
 
@@ -16,6 +17,9 @@ const SPILL_THRESHOLD_FRACTION = 0.5;
 /** The share of the quota that an operator may always hold, because less is not worth a file. */
 const MIN_SPILL_QUOTA_FRACTION = 1 / 32;
 const ALWAYS_SPILLABLE_BYTES = 4 * 1024 * 1024;
+
+/** About what an operator has in the buffers of its partitions, and on the way to its file. */
+const SPILL_BUFFER_BYTES = 3 * 1024 * 1024;
 
 const LIMIT_VARIABLES_BY_USE: Readonly<Record<SpillPurpose, readonly string[]>> = {
   sort: ['sort_buffer_size'],
@@ -27,15 +31,14 @@ const LIMIT_VARIABLES_BY_USE: Readonly<Record<SpillPurpose, readonly string[]>> 
 export class StatementSpill implements SpillSpace {
   readonly #files: TemporaryFiles;
   readonly #session: EvaluatingSession;
-  /** Returns the statement's current memory use. */
-  readonly #heldBytes: () => number;
+  readonly #statement: StatementFrame;
   readonly #limits = new Map<SpillPurpose, number>();
   readonly #spilledPurposes = new Set<SpillPurpose>();
 
-  constructor(files: TemporaryFiles, session: EvaluatingSession, heldBytes: () => number) {
+  constructor(files: TemporaryFiles, session: EvaluatingSession, statement: StatementFrame) {
     this.#files = files;
     this.#session = session;
-    this.#heldBytes = heldBytes;
+    this.#statement = statement;
   }
 
   shouldSpill(use: SpillPurpose, heldBytes: number, moreBytes: number): boolean {
@@ -52,7 +55,9 @@ export class StatementSpill implements SpillSpace {
     const wanted = heldBytes + moreBytes;
     if (wanted > this.#limitOf(use)) return true;
     if (wanted < Math.min(quotaBytes * MIN_SPILL_QUOTA_FRACTION, ALWAYS_SPILLABLE_BYTES)) return false;
-    return this.#heldBytes() + moreBytes > quotaBytes * SPILL_THRESHOLD_FRACTION || memory.isUnderPressure(moreBytes);
+    return (
+      this.#statement.heldBytes + moreBytes > quotaBytes * SPILL_THRESHOLD_FRACTION || memory.isUnderPressure(moreBytes)
+    );
   }
 
   #limitOf(use: SpillPurpose): number {
@@ -71,6 +76,7 @@ export class StatementSpill implements SpillSpace {
   }
 
   create(): TemporaryFile {
+    this.#statement.holdInTransit(this.#files, SPILL_BUFFER_BYTES);
     this.#session.usage.counters.add('Created_tmp_files');
     return this.#files.create();
   }

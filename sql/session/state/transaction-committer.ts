@@ -18,6 +18,8 @@ export interface CommitSettings {
   readonly heldLocks: { readonly keepsOthersFromWriting: boolean; readonly patience: LockWaitOptions };
   /** See `GtidNext.claimIn`. */
   claimGtid?(transaction: Transaction): Promise<boolean> | undefined;
+  /** Returns a promise if the commit must wait for memory. */
+  reserveMemory?(transaction: Transaction): Promise<void> | undefined;
   /** Called when a transaction has ended, whether or not it committed. */
   ended(transaction: Transaction): void;
 }
@@ -43,7 +45,7 @@ export class TransactionCommitter {
   commit(transaction: Transaction): ValueOrPromise<void> {
     this.#settings.counters.add('Handler_commit');
     return this.#end(transaction, () =>
-      transaction.isDirty ? this.#claimAndCommit(transaction) : transaction.commit(),
+      transaction.isDirty ? this.#reserveAndCommit(transaction) : transaction.commit(),
     );
   }
 
@@ -57,6 +59,12 @@ export class TransactionCommitter {
     const { serverLocks, heldLocks } = this.#settings;
     if (heldLocks.keepsOthersFromWriting) throw sqlErrors.cantUpdateWithReadLock();
     return serverLocks.withCommitLock(heldLocks.patience, step);
+  }
+
+  #reserveAndCommit(transaction: Transaction): ValueOrPromise<unknown> {
+    const wait = this.#settings.reserveMemory?.(transaction);
+    if (wait === undefined) return this.#claimAndCommit(transaction);
+    return this.#waitBeforeCommit(transaction, wait).then(() => this.#claimAndCommit(transaction));
   }
 
   #claimAndCommit(transaction: Transaction): ValueOrPromise<unknown> {
@@ -102,21 +110,26 @@ export class TransactionCommitter {
     });
   }
 
-  /**
-   * Waits for the global read lock to be released, and then commits. If the wait fails, the transaction is rolled back.
-   */
+  /** Waits for the global read lock to be released, and then commits. */
   async #commitAfterGlobalReadLock(transaction: Transaction): Promise<void> {
     const { serverLocks, heldLocks } = this.#settings;
+    const allowed = async () => serverLocks.untilCommitsAllowed(heldLocks.patience, 'Waiting for commit lock');
+    this.committing = transaction;
+    await this.#waitBeforeCommit(transaction, allowed());
+    await this.#commit(transaction);
+  }
+
+  /** If the wait fails, the transaction is rolled back. */
+  async #waitBeforeCommit(transaction: Transaction, wait: Promise<unknown>): Promise<void> {
     this.committing = transaction;
     try {
-      await serverLocks.untilCommitsAllowed(heldLocks.patience, 'Waiting for commit lock');
+      await wait;
     } catch (error) {
       await transaction.rollback();
       throw error;
     } finally {
       this.committing = undefined;
     }
-    await this.#commit(transaction);
   }
 
   /** Runs the commit or rollback, and then reports the end of the transaction, whatever the outcome. */

@@ -53,6 +53,18 @@ it('a query stalls when its result buffer is full, and resumes when the client r
   assert.equal(result.isStalled, false);
 });
 
+it('a query stalls after one wide row, until the reader asks for the row after it', async () => {
+  const result = open();
+  const values = ['x'.repeat(1 << 20)];
+  const waits = result.rows({ length: 1, columns: [{ kind: 'plain', type: fieldTypes.varchar(1 << 20), values }] });
+  await result.next();
+  assert.equal(result.isStalled, true);
+  const next = result.next();
+  await waits;
+  result.markFinished();
+  assert.equal(await next, null);
+});
+
 it('the reader of a Flight SQL result receives all rows in order', async () => {
   const result = open();
   const [, values] = await Promise.all([make(result, 100), readAll(result)]);

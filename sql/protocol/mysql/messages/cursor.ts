@@ -3,19 +3,21 @@
  * at execution, so the session is free for other statements. Large results spill to disk.
  */
 
-import { chain, type ValueOrPromise } from '../../../../base/index.ts';
-import type { Batch, Operator, SpillableRowBuffer } from '../../../../engine/index.ts';
+import type { ValueOrPromise } from '../../../../base/index.ts';
+import { type Batch, type Operator, type SpillableRowBuffer, sliceBatch } from '../../../../engine/index.ts';
 import type { OkResult, ResultColumn } from '../../../statement/result.ts';
 import type { ResultWriter, SqlSession } from '../session-port.ts';
-import type { PacketBuffer } from '../wire/packet-buffer.ts';
-import { writeBinaryRow } from './binary-row.ts';
+import type { PacketResultWriter } from './result-writer.ts';
 import type { ValueWriter } from './text-row.ts';
 
 export class Cursor {
   readonly #rowBuffer: SpillableRowBuffer;
   readonly #reader: Operator;
   readonly #writers: readonly ValueWriter[];
-  #batch: Batch | null = null;
+  /** The size of the largest batch that a fetch loads from disk. */
+  readonly largestBatchBytes: number;
+  /** A batch whose rows from `#row` on are still to be sent. */
+  #unsentRows: Batch | undefined;
   #row = 0;
   /**
    * Set once a fetch has asked for more rows than remained. Until then, the client is not told that the result has
@@ -27,25 +29,23 @@ export class Cursor {
     this.#rowBuffer = held;
     this.#reader = held.reader();
     this.#writers = writers;
+    this.largestBatchBytes = held.largestBlockBytes;
   }
 
-  /** Writes up to `count` more rows. */
-  fetch(count: number, out: PacketBuffer): ValueOrPromise<void> {
-    const batch = this.#batch;
-    let left = count;
-    if (batch !== null) {
-      const vectors = batch.columns.map((column) => column.values);
+  /** Writes up to `count` more rows, with backpressure. */
+  async fetch(count: number, writer: PacketResultWriter): Promise<void> {
+    writer.beginFetch(this.#writers);
+    for (let left = count; left > 0;) {
+      const batch = this.#unsentRows ?? (await this.#reader.next());
+      this.exhausted = batch === null;
+      if (batch === null) return;
       const end = Math.min(this.#row + left, batch.length);
-      left -= end - this.#row;
-      while (this.#row < end) writeBinaryRow(out, this.#writers, vectors, this.#row++);
+      const rows = sliceBatch(batch, this.#row, end);
+      left -= rows.length;
+      this.#row = end < batch.length ? end : 0;
+      this.#unsentRows = end < batch.length ? batch : undefined;
+      await writer.rows(rows);
     }
-    if (left === 0) return;
-    return chain(this.#reader.next(), (next) => {
-      this.#batch = next;
-      this.#row = 0;
-      this.exhausted = next === null;
-      return next === null ? undefined : this.fetch(left, out);
-    });
   }
 
   close(): ValueOrPromise<void> {

@@ -41,6 +41,8 @@ export interface ResponseOutput {
 export const EMPTY_OK: OkResult = { affectedRows: 0, lastInsertId: 0, warnings: 0, info: '' };
 
 const NO_WRITERS: readonly ValueWriter[] = [];
+/** Replaces the values that were sent, which an idle connection would otherwise keep. */
+const NO_VALUES: readonly Datum[] = [];
 
 export class PacketResultWriter implements ResultWriter {
   readonly #output: ResponseOutput;
@@ -54,6 +56,12 @@ export class PacketResultWriter implements ResultWriter {
 
   begin(format: RowFormat): void {
     this.#format = format;
+  }
+
+  /** Continues the result of a cursor. */
+  beginFetch(writers: readonly ValueWriter[]): void {
+    this.#format = 'binary';
+    this.#writers = writers;
   }
 
   get rowFormat(): RowFormat {
@@ -108,7 +116,10 @@ export class PacketResultWriter implements ResultWriter {
     // Setting a length is a call into V8's runtime.
     if (vectors.length > columns.length) vectors.length = columns.length;
     for (let c = 0; c < columns.length; c++) vectors[c] = (columns[c] as Vector).values;
-    return this.#writeRows(vectors, 0, batch.length);
+    const written = this.#writeRows(vectors, 0, batch.length);
+    if (written !== undefined) return written.finally(() => vectors.fill(NO_VALUES));
+    for (let c = 0; c < vectors.length; c++) vectors[c] = NO_VALUES;
+    return undefined;
   }
 
   #writeRows(rows: readonly (readonly Datum[])[] | StoredBatch, from: number, length: number): ValueOrPromise<void> {

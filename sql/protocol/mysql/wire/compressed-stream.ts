@@ -14,7 +14,8 @@ const HEADER_BYTES = 7;
 const MIN_COMPRESS_BYTES = 50;
 
 export class CompressedStream {
-  #pending: Buffer = Buffer.alloc(0);
+  #chunks: Buffer[] = [];
+  #bufferedBytes = 0;
   #sequence = 0;
 
   /** The id of the next frame. As in MySQL, the first packet of a response has the same id. */
@@ -22,21 +23,42 @@ export class CompressedStream {
     return this.#sequence;
   }
 
-  /** The plain bytes of all complete frames. Throws MalformedPacketError. */
-  decode(chunk: Buffer): Buffer[] {
-    const input = this.#pending.length === 0 ? chunk : Buffer.concat([this.#pending, chunk]);
-    const plain: Buffer[] = [];
-    let at = 0;
-    while (input.length - at >= HEADER_BYTES) {
-      const length = input.readUIntLE(at, 3);
-      const end = at + HEADER_BYTES + length;
-      if (end > input.length) break;
-      this.#sequence = ((input[at + 3] as number) + 1) & 0xff;
-      plain.push(decodeFrame(input.subarray(at + HEADER_BYTES, end), input.readUIntLE(at + 4, 3)));
-      at = end;
-    }
-    this.#pending = Buffer.from(input.subarray(at));
-    return plain;
+  /** The received bytes that are not decoded yet. */
+  get bufferedBytes(): number {
+    return this.#bufferedBytes;
+  }
+
+  /** The larger of the two sizes of the next frame, or 0 until its header has arrived. */
+  get announcedBytes(): number {
+    const header = this.#peek(HEADER_BYTES);
+    return header === undefined ? 0 : Math.max(header.readUIntLE(0, 3), header.readUIntLE(4, 3));
+  }
+
+  push(chunk: Buffer): void {
+    this.#chunks.push(chunk);
+    this.#bufferedBytes += chunk.length;
+  }
+
+  /**
+   * Returns the plain bytes of the next frame if it is complete. Frames are decoded on demand, because one chunk can hold a
+   * thousand times its size. Throws MalformedPacketError.
+   */
+  decodeNext(): Buffer | undefined {
+    const end = HEADER_BYTES + (this.#peek(HEADER_BYTES)?.readUIntLE(0, 3) ?? 0);
+    const input = this.#peek(end);
+    if (input === undefined) return undefined;
+    if (end === input.length) this.#chunks.shift();
+    else this.#chunks[0] = input.subarray(end);
+    this.#bufferedBytes -= end;
+    this.#sequence = ((input[3] as number) + 1) & 0xff;
+    return decodeFrame(input.subarray(HEADER_BYTES, end), input.readUIntLE(4, 3));
+  }
+
+  /** Returns the first chunk, after making it at least `length` bytes long. */
+  #peek(length: number): Buffer | undefined {
+    if (this.#bufferedBytes < length) return undefined;
+    if ((this.#chunks[0] as Buffer).length < length) this.#chunks = [Buffer.concat(this.#chunks)];
+    return this.#chunks[0];
   }
 
   /** Wraps `bytes` in frames. The result is a copy. */

@@ -52,6 +52,18 @@ export class PacketSplitter {
     return this.#availableBytes;
   }
 
+  /** The size of the next packet as far as its headers have announced it, or 0 if it is unknown or will be discarded. */
+  get announcedBytes(): number {
+    if (this.#tooLarge) return 0;
+    const length = this.#availableBytes < 4 ? 0 : this.#peek(0) | (this.#peek(1) << 8) | (this.#peek(2) << 16);
+    return this.#packetBytes + length > this.maxPacketBytes ? 0 : this.#packetBytes + length;
+  }
+
+  /** The sequence id of the last frame whose header has arrived. */
+  get lastSequence(): number {
+    return this.#availableBytes < 4 ? (this.#nextSequence + 0xff) & 0xff : this.#peek(3);
+  }
+
   push(chunk: Buffer): void {
     if (this.#availableBytes === 0) {
       this.#chunk = chunk;
@@ -160,6 +172,7 @@ export class PacketSplitter {
       const view = this.#chunk.subarray(this.#offset, end);
       this.#offset = end;
       this.#availableBytes -= length;
+      if (this.#availableBytes === 0) [this.#chunk, this.#offset] = [EMPTY, 0];
       return view;
     }
     const joined = Buffer.allocUnsafe(length);

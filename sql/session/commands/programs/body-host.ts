@@ -63,6 +63,10 @@ export class ProcedureWriter implements ResultWriter {
     return this.#client.rowFormat;
   }
 
+  get buffering(): ResultWriter['buffering'] {
+    return this.#client.buffering;
+  }
+
   ok(_result: OkResult): void {}
 
   columns(columns: readonly ResultColumn[]): void {
