@@ -28,6 +28,7 @@ import { runImport } from './import/main.ts';
 import { runIntrospection } from './introspection/main.ts';
 import { runLargeWrites } from './large-writes/main.ts';
 import { runLoad } from './load/main.ts';
+import { runMemory } from './memory/main.ts';
 import { runMigrate } from './migrate/main.ts';
 import { runNeighbours } from './neighbours/main.ts';
 import { runOltp } from './oltp/main.ts';
@@ -77,6 +78,7 @@ const benchmarks: Readonly<Record<string, (argv: readonly string[]) => Promise<n
   'later-reports': (argv) => runAnalytics(laterReports, argv),
   'large-writes': runLargeWrites,
   load: runLoad,
+  memory: runMemory,
   migrate: runMigrate,
   neighbours: runNeighbours,
   oltp: runOltp,

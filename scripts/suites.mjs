@@ -23,6 +23,7 @@ const except = (words) => words.map((word) => `--except=${word}`);
 
 const ALONE = { alone: true };
 const INSTALLS = { installs: true };
+const LINUX_ONLY = { lacks: process.platform === 'linux' ? undefined : 'the memory of processes is read from /proc' };
 /** The part of a random suite's budget that is left for its setup and its last step. */
 const SETUP_MINUTES = 0.5;
 const COMMIT = spawnSync('git', ['rev-parse', 'HEAD'], { cwd: import.meta.dirname, encoding: 'utf8' }).stdout || '0';
@@ -116,6 +117,7 @@ export const CI = [
   { name: 'sources-short', minutes: 1.5, ...ecosystem('sources', '--source', 'mysql8', '--only', '^(?!kill -9)') },
   script('migrate-random', 1, 'test:ecosystem migrate-random --rounds 1 --seed 8'),
   script('scaling-short', 1.5, 'test:scaling --short'),
+  script('memory', 2, 'test:memory --minutes 0.5', LINUX_ONLY),
   script('ageing', 2, 'test:ageing --periods 12'),
   // This seed restores during a GC round, crashes, restores into the same server, and grows into nodes.
   script('backup-life', 2, 'test:backup-life --seed 683 --steps 12 --restores 6'),
@@ -157,6 +159,7 @@ export const RELEASE = [
   script('upgrade-nodes', 2, 'test:upgrade --nodes', ALONE),
   script('growth', 2, 'test:growth', ALONE),
   script('hostile', 7, 'test:hostile', ALONE),
+  script('memory-long', 12, 'test:memory --minutes 10', { ...ALONE, ...LINUX_ONLY }),
   script('neighbours', 4, 'test:neighbours', ALONE),
   script('cdc-all', 6, 'test:ecosystem cdc'),
   corpus('nodes', 6),
@@ -255,6 +258,7 @@ export const SOAK = [
   script('ageing-long', 25, 'test:ageing'),
   script('ageing-nodes', 40, 'test:ageing --nodes --periods 140', ALONE),
   timed('one-server-long', 15, 'test:one-server'),
+  script('memory-nodes', 13, 'test:memory --nodes --minutes 10', { ...ALONE, ...LINUX_ONLY }),
   script('neighbours-nodes', 20, 'test:neighbours --nodes', ALONE),
   script('isolation-tikv-only', 20, 'test:isolation scenarios --on tikv --jobs 3', ALONE),
   timed('copies-cluster', 15, 'test:ecosystem copies --cluster', ALONE),

@@ -44,6 +44,10 @@ export class RawClient {
     this.#socket.pause();
   }
 
+  resume(): void {
+    this.#socket.resume();
+  }
+
   /** The next packet's payload; undefined when the server closed. */
   async receive(): Promise<Buffer | undefined> {
     const header = await this.receiveBytes(4);
