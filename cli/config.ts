@@ -134,7 +134,7 @@ const server = z.strictObject({
   ),
   'hold-upgrade': sqlKey(
     z.boolean().default(false),
-    'Keep the features of a new release off, so that the upgrade can be rolled back. In a cluster, set it on every gateway.',
+    'Keep the features of a new release off, so that the upgrade can be rolled back. In a cluster, set it on every gateway. It is refused on data from before 0.19.0.',
   ),
   'graceful-wait-s': sqlKey(
     integer(0, 3600).default(0),
