@@ -36,6 +36,7 @@ const SERVER_FILES = new Map([
   // Only db.listen(), db.mysql2 and db.import() use the MySQL protocol.
   [join(root, 'sql', 'protocol', 'mysql', 'connection.ts'), 'Connection'],
   [join(root, 'sql', 'protocol', 'mysql', 'transport.ts'), 'Transport'],
+  [join(root, 'sql', 'session', 'dispatch', 'binlog-dump.ts'), 'dumpLog registerReplica'],
   [join(root, 'sql', 'columnar', 'columnar-replicas.ts'), 'ColumnarReplicas'],
   [join(root, 'sql', 'columnar', 'columnar-queries.ts'), 'ColumnarQueries'],
   [join(root, 'sql', 'offload', 'offload.ts'), 'QueryOffloader'],
