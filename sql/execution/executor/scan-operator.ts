@@ -78,6 +78,7 @@ const MIN_ESTIMATED_BATCH_ROWS = 32;
 const WIDE_ROW_BYTES = 400;
 /** After a smaller page, the check for yielding costs more than the page. */
 const MIN_ROWS_BEFORE_YIELD = 8;
+const MIN_BYTES_BEFORE_YIELD = 32 << 10;
 
 /** The state that all executions of one scan share. */
 export interface CompiledScan extends ScanKeyLookups {
@@ -305,12 +306,13 @@ class ScanOperator implements Operator {
 
   #decodeRows(rows: UndecodedRows): ValueOrPromise<Batch | undefined> {
     const [{ count }, needsKeys] = [rows, this.#needsKeys()];
-    holdPage(this.#scan, this.#context.evaluation, this.#use, count, packedRowsBytes(rows));
+    const bytes = packedRowsBytes(rows);
+    holdPage(this.#scan, this.#context.evaluation, this.#use, count, bytes);
     const { batch, rows: passing } = this.#scan.readPacked(rows, this.#context.evaluation, this.#use, needsKeys);
     const keys = needsKeys ? keysOf(passing) : undefined;
     if (needsKeys && 'bytes' in rows) rows.release?.();
     if (batch.length > 0) return this.#filterAndLock(batch, keys);
-    return count < MIN_ROWS_BEFORE_YIELD ? undefined : this.#yieldIfDue();
+    return count < MIN_ROWS_BEFORE_YIELD && bytes < MIN_BYTES_BEFORE_YIELD ? undefined : this.#yieldIfDue();
   }
 
   /** Pages grow by what was read. Many short ranges thus keep small pages, which the store caches. */
@@ -429,14 +431,16 @@ class ScanOperator implements Operator {
   #decode(pairs: readonly KvPair[]): ValueOrPromise<Batch | undefined> {
     const { append, output, predicate } = this.#scan;
     const { evaluation } = this.#context;
-    holdPage(this.#scan, evaluation, this.#use, pairs.length, bytesOfPairs(pairs));
+    const bytes = bytesOfPairs(pairs);
+    holdPage(this.#scan, evaluation, this.#use, pairs.length, bytes);
     const vectors = emptyVectors(output.length);
     for (const pair of pairs) append(vectors, pair.key, pair.value, evaluation.timeZone);
     let batch = batchOf(vectors, output, pairs.length);
     let rows: readonly number[] | undefined;
     if (predicate !== undefined) {
       rows = predicate.select(batch, evaluation);
-      if (rows.length === 0) return pairs.length < FIRST_BATCH_ROWS ? undefined : this.#yieldIfDue();
+      if (rows.length === 0)
+        return pairs.length < FIRST_BATCH_ROWS && bytes < MIN_BYTES_BEFORE_YIELD ? undefined : this.#yieldIfDue();
       batch = gatherRows(batch, rows);
     }
     this.#use.discardedRows = Math.max(0, this.#use.discardedRows - batch.length);

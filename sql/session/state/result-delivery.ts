@@ -19,7 +19,7 @@ export type BatchSink = (batch: Batch) => ValueOrPromise<void>;
 /** Returns a promise if the statement should yield. See `EvaluationContext.yieldIfDue`. */
 export type Pause = () => Promise<void> | undefined;
 
-/** Smaller batches skip the check for yielding, which reads the clock. Most statements return only one such batch. */
+/** A smaller first batch skips the check for yielding, which reads the clock. Most statements return only one such batch. */
 const MIN_ROWS_BEFORE_YIELD = 64;
 
 /** Returns the number of rows. The operator is always closed. */
@@ -37,9 +37,10 @@ export function drain(source: Operator, sink: BatchSink, pause: Pause): ValueOrP
         break;
       }
       if (next === null) break;
+      const isSmall = rows === 0 && next.length < MIN_ROWS_BEFORE_YIELD;
       rows += next.length;
       const sent = sink(next);
-      waiting = isPromise(sent) ? sent : next.length < MIN_ROWS_BEFORE_YIELD ? undefined : pause();
+      waiting = isPromise(sent) ? sent : isSmall ? undefined : pause();
       if (waiting !== undefined) break;
     }
   } catch (error) {

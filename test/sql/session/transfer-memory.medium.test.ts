@@ -8,6 +8,7 @@ import { MEGABYTE, realEnv, withResolvers } from '../../../base/index.ts';
 import { CapturingWriter, TransferMemory } from '../../../sql/index.ts';
 import type { ResultWriter } from '../../../sql/protocol/mysql/session-port.ts';
 import { Command } from '../../../sql/protocol/mysql/wire/constants.ts';
+import { StatementFrame } from '../../../sql/statement/frame.ts';
 import { type MemoryPool, Reservation } from '../../../sql/statement/memory-pool.ts';
 import { command, countUntilEof, int32, receive } from '../../memory/readers.ts';
 import { loggedIn } from '../server/raw-client.ts';
@@ -116,6 +117,16 @@ test('a snapshot reads the old versions of deleted rows in small pages too', asy
     assert.ok(Math.max(...batches) <= 3, String(batches));
   }
   await session.close();
+});
+
+test('a scan that rejects every wide row still offers to yield after each page', async (t) => {
+  const yieldIfDue = t.mock.method(StatementFrame.prototype, 'yieldIfDue');
+  for (const { table, rows, rowBytes } of TABLES) {
+    yieldIfDue.mock.resetCalls();
+    assert.deepEqual(await rowsOf(admin, `SELECT id FROM ${table} WHERE LENGTH(body) < CONNECTION_ID()`), []);
+    const calls = yieldIfDue.mock.callCount();
+    assert.ok(calls >= (rows * rowBytes) / MEGABYTE, `${calls} calls for ${table}`);
+  }
 });
 
 test('an ordered read of many partitions holds less than a full page of each', async () => {
