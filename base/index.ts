@@ -47,7 +47,7 @@ export {
 } from './codec/memcomparable.ts';
 export { lengthPrefixedSize, readUvarint, uvarintLength, writeUvarint } from './codec/varint.ts';
 export { lowerBound, partitionPoint } from './collections/binary-search.ts';
-export { flatMap } from './collections/flat-map.ts';
+export { flatMap, maxOf, pushAll, without } from './collections/flat-map.ts';
 export { Heap } from './collections/heap.ts';
 export { LruCache } from './collections/lru-cache.ts';
 export { memoized } from './collections/memoized.ts';

@@ -14,14 +14,18 @@ export function treeNodes(root: unknown, enters?: (node: TreeNode) => boolean): 
   while (pending.length > 0) {
     const node = pending.pop();
     if (typeof node !== 'object' || node === null || ArrayBuffer.isView(node)) continue;
-    if (!Array.isArray(node)) {
+    if (Array.isArray(node)) pushInReverse(node, pending);
+    else {
       nodes.push(node);
-      if (enters?.(node) === false) continue;
+      if (enters?.(node) !== false) pushInReverse(Object.values(node), pending);
     }
-    const children = Array.isArray(node) ? node : Object.values(node);
-    for (let at = children.length - 1; at >= 0; at--) if (typeof children[at] === 'object') pending.push(children[at]);
   }
   return nodes;
+}
+
+/** As an inner loop of `treeNodes`, V8 would optimize this for one long list, and then deoptimize it for every node. */
+function pushInReverse(children: readonly unknown[], pending: unknown[]): void {
+  for (let at = children.length - 1; at >= 0; at--) if (typeof children[at] === 'object') pending.push(children[at]);
 }
 
 type ExpressionOrTableNode = Expression | BaseTable;

@@ -11,3 +11,19 @@ export function flatMap<T, U>(items: readonly T[], map: (item: T, index: number)
   }
   return all;
 }
+
+/** Like `target.push(...items)`, which overflows the stack at about 100,000 items. */
+export function pushAll<T>(target: T[], items: readonly T[]): void {
+  for (const item of items) target.push(item);
+}
+
+/** Like `Math.max(...numbers)`, for any length. */
+export function maxOf(numbers: readonly number[]): number {
+  return numbers.reduce((max, number) => Math.max(max, number), Number.NEGATIVE_INFINITY);
+}
+
+/** Returns the items that are not among `removed`. */
+export function without<T>(items: readonly T[], removed: readonly T[]): T[] {
+  const set = new Set(removed);
+  return items.filter((item) => !set.has(item));
+}

@@ -144,7 +144,11 @@ export const sqlErrors = {
     generalError(1246, `Converting column '${column}' from ${from} to ${to}`),
   tooLongFieldValue: (column: string) => generalError(3505, `Too long enumeration/set value for column ${column}.`),
   tooBigEnum: (column: string) => generalError(3504, `Too many enumeration values for column ${column}.`),
-  tooManyWindows: (count: number, limit: number) => generalError(4086, `Too many windows in SELECT: ${count}. Maximum allowed is ${limit}. Use named windows to share windows between window functions.`),
+  tooManyWindows: (count: number, limit: number) =>
+    generalError(
+      4086,
+      `Too many windows in SELECT: ${count}. Maximum allowed is ${limit}. Use named windows to share windows between window functions.`,
+    ),
   tooBigSet: (column: string) => generalError(1097, `Too many strings for column ${column} and SET`),
   blobCantHaveDefault: (column: string) =>
     error(1101, '42000', `BLOB, TEXT, GEOMETRY or JSON column '${column}' can't have a default value`),

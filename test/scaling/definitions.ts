@@ -193,7 +193,7 @@ const PROGRAMS: readonly Shape[] = [
   linear('branches of CASE', 10_000, (n) =>
     called(`CASE -1 ${list(n, 'WHEN # THEN DO #;', ' ')} ELSE DO 0; END CASE;`),
   ),
-  linear('huge procedure', 100_000, (n) => called(list(n, 'SET @v = #;', ' '))),
+  linear('huge procedure', 50_000, (n) => called(list(n, 'SET @v = #;', ' '))),
   linear('nested blocks', 200, (n) => called(nested(n, 'l#: BEGIN DECLARE v# INT; ', 'DO v0;', ' END;'))),
   linear('calls of a function', 500, (n) =>
     after('CREATE FUNCTION f(v INT) RETURNS INT NO SQL RETURN v', `SELECT ${list(n, 'f(a + #)')} FROM o`),

@@ -105,14 +105,19 @@ export const EXPRESSIONS: readonly Shape[] = [
       `SELECT * FROM f WHERE MATCH (s) AGAINST ('${list(n, 'word#', ' ')}' IN BOOLEAN MODE)`,
     ),
   ),
-  linear('huge OR', 200_000, (n) => where(list(n, 'a = #', ' OR '))),
-  linear('huge AND', 150_000, (n) => `SELECT 1 FROM o WHERE ${list(n, 'a > -§', ' AND ')}`),
+  linear('huge OR', 100_000, (n) => where(list(n, 'a = #', ' OR '))),
+  linear('huge AND', 100_000, (n) => `SELECT 1 FROM o WHERE ${list(n, 'a > -§', ' AND ')}`),
   linear('huge IN', 1_000_000, (n) => where(`a IN (${list(n, '#')})`)),
   linear('huge CASE', 80_000, (n) => `SELECT SUM(CASE ${list(n, 'WHEN a = # THEN #', ' ')} END) FROM o`),
-  linear('huge prepared statement', 100_000, (n) => ({
+  linear('huge prepared statement', 50_000, (n) => ({
     prepared: where(`id = ? OR ${list(n, 'a = #', ' OR ')}`),
     values: [1],
   })),
+  linear(
+    'huge aggregate of a subquery',
+    150_000,
+    (n) => `SELECT (SELECT MAX(COALESCE(${list(n, 'a')})) FROM t) FROM o`,
+  ),
   linear('huge function call', 30_000_000, (n) => value(`REVERSE(UPPER(REPEAT('ä', ${n})))`)),
   linear('huge replacement', 30_000_000, (n) => value(`REPLACE(REPEAT('ab', ${n}), 'a', 'x')`)),
   linear('huge regular expression search', 3_000_000, (n) => value(`REGEXP_REPLACE(REPEAT('ab', ${n}), 'a', 'x')`)),

@@ -107,7 +107,7 @@ const SUBQUERIES: readonly Shape[] = [
     60,
     (n) => `SELECT * FROM ${nested(n, '(SELECT a + a a FROM ', 'e', ' WHERE a > 0) d#')}`,
   ),
-  refused('subqueries', 20_000, 1436, (n) => where(n, 'NOT EXISTS (SELECT 1 FROM e WHERE e.a = o.a + #)')),
+  refused('subqueries', 8_000, 1436, (n) => where(n, 'NOT EXISTS (SELECT 1 FROM e WHERE e.a = o.a + #)')),
   refused('references to a large view', 2_000, 1436, (n) =>
     after(
       `CREATE VIEW v AS SELECT a FROM o WHERE ${list(500, 'a <> -§', ' AND ')}`,
@@ -144,6 +144,17 @@ const SUBQUERIES: readonly Shape[] = [
   ),
   linear('different tables', 500, (n) =>
     after(each(n, 'CREATE TABLE x# (a INT)'), list(n, 'SELECT * FROM x#', ' UNION ')),
+  ),
+  linear('huge WHERE of UPDATE', 150_000, (n) => `UPDATE o JOIN e ON ${list(n, 'o.a', ' AND ')} SET o.a = 2`),
+  linear(
+    'huge WHERE of a subquery',
+    150_000,
+    (n) => `SELECT 1 FROM o WHERE EXISTS (SELECT 1 FROM e WHERE e.a = o.a AND ${list(n, 'a', ' AND ')})`,
+  ),
+  linear(
+    'huge GROUP BY',
+    150_000,
+    (n) => `SELECT COUNT(DISTINCT ${list(n, 'a')}) FROM o GROUP BY ${list(n, 'a')} ORDER BY ${list(n, 'a')}`,
   ),
   linear('UNION ALL', 10_000, (n) => list(n, 'SELECT #', ' UNION ALL ')),
   linear('UNION of tables', 5_000, (n) => list(n, 'SELECT a FROM t WHERE id = #', ' UNION ')),

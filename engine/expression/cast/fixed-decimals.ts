@@ -4,6 +4,7 @@
  * rounds the operands instead where that has the same effect, so that joins can hash them and indexes stay usable.
  */
 
+import { maxOf } from '../../../base/index.ts';
 import { correctlyRoundedPower } from '../../types/power.ts';
 import { callOf, type Expression, isAnyNullable } from '../expression.ts';
 import { isNumeric } from '../functions/type-groups.ts';
@@ -42,7 +43,7 @@ function commonDecimals(args: readonly Expression[], hasFloat: boolean): number 
     if (hasFloat && isPlaceholder(arg)) return 0;
     return isNumeric(arg.type.class) ? arg.type.scale : NOT_FIXED_DECIMALS;
   });
-  return Math.max(...decimals);
+  return maxOf(decimals);
 }
 
 function isRounded(value: Expression, digits: number): boolean {

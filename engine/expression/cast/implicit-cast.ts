@@ -3,6 +3,7 @@
  * (`cast.ts`). An expression that already has the required representation is left unchanged.
  */
 
+import { maxOf } from '../../../base/index.ts';
 import type { Collation } from '../../charset/collation.ts';
 import { binaryStringOf } from '../../encoding/text-bytes.ts';
 import { LENIENT_DATES, parseDateTime } from '../../types/date-time-parse.ts';
@@ -200,7 +201,7 @@ export function fractionalSecondsPrecision(expression: Expression): number {
   }
   if (expression.kind === 'call' && type.class === 'string' && expression.args.every(isConstant)) {
     if (isDateAddOrSub(expression)) return dateAddPrecision(expression);
-    const digits = Math.max(...expression.args.map(fractionalSecondsPrecision));
+    const digits = maxOf(expression.args.map(fractionalSecondsPrecision));
     return digits > 0 && isTimeAddOrSub(expression) ? 6 : digits;
   }
   switch (type.class) {

@@ -3,6 +3,7 @@
  * GREATEST, LEAST and INTERVAL.
  */
 
+import { maxOf } from '../../../base/index.ts';
 import type { Datum } from '../../types/datum.ts';
 import { Decimal } from '../../types/decimal.ts';
 import { type FieldType, paddedScaleOf } from '../../types/field-type.ts';
@@ -186,7 +187,7 @@ function commonDateType(args: readonly Expression[]): FieldType | undefined {
   const dates = args.filter((arg) => arg.type.class === 'datetime');
   if (dates.length === 0 || args.some((arg) => arg.type.class === 'json')) return undefined;
   if (dates.every((arg) => arg.type.name === 'date')) return dateType();
-  return datetimeType(Math.max(...args.map(fractionalSecondsPrecision)));
+  return datetimeType(maxOf(args.map(fractionalSecondsPrecision)));
 }
 
 /** A string or number is read as text, and counts as the zero date if it is invalid. */

@@ -2,6 +2,7 @@
  * The JSON functions that search and inspect documents: JSON_EXTRACT, ->, ->>, JSON_CONTAINS, JSON_SEARCH and others.
  */
 
+import { pushAll } from '../../../base/index.ts';
 import type { Collation } from '../../charset/collation.ts';
 import { binaryCollation } from '../../charset/collations.ts';
 import { mysqlJsonSize } from '../../encoding/json-mysql-binary.ts';
@@ -63,7 +64,7 @@ function extract(args: JsonArguments): Datum {
     if (!path.isMulti) return toJsonDatum(selectOne(root, path.legs, path.legs.length));
   }
   const found: JsonNode[] = [];
-  for (let i = 1; i < args.count; i++) found.push(...selectJson(root, args.path(i) as JsonPath));
+  for (let i = 1; i < args.count; i++) pushAll(found, selectJson(root, args.path(i) as JsonPath));
   return found.length === 0 ? null : new Json(found);
 }
 

@@ -12,6 +12,7 @@ import {
   type KvPair,
   nextKey,
   prefixNextKey,
+  pushAll,
   type ValueOrPromise,
 } from '../../../base/index.ts';
 import {
@@ -94,7 +95,7 @@ function mergeRangeFinder(plan: PhysicalScan, merged: readonly KeyAccess[]): Ind
     for (const seek of seekers) {
       const sought = await seek(context);
       if (sought === undefined) return undefined;
-      all.push(...sought);
+      pushAll(all, sought);
     }
     return all;
   };
@@ -133,7 +134,7 @@ function spatialRangeFinder(plan: PhysicalScan, { geometry, readsAllIf }: Spatia
       countExaminedPairs(context.statement, [first]);
       const inGroup = window.rangesIn(keyIn(first));
       if (inGroup === undefined) return undefined;
-      ranges.push(...inGroup);
+      pushAll(ranges, inGroup);
       start = codec.entriesIn(sizeClassKeyRange(keyIn(first)), timeZone).end;
     }
     const entries = unionOfRanges(ranges).map((range) => codec.entriesIn(range, timeZone));

@@ -1,7 +1,7 @@
 /** Prints the expressions of physical plans for EXPLAIN, with input positions replaced by table.column. */
 
-import { positionOf } from '../../planning/plan/column-positions.ts';
 import { type Expression, printExpression } from '../../../engine/index.ts';
+import { positionOf } from '../../planning/plan/column-positions.ts';
 import { rewrite } from '../../planning/plan/expressions.ts';
 import { type PhysicalPlan, physicalChildren } from '../../planning/plan/physical-plan.ts';
 

@@ -3,7 +3,7 @@
  * output column.
  */
 
-import { flatMap } from '../../../base/index.ts';
+import { flatMap, mapInSteps, type Steps } from '../../../base/index.ts';
 import {
   type AggregateDescriptor,
   coercibilityOf,
@@ -19,7 +19,7 @@ import { columnReferences, hasAggregate } from './ast-walk.ts';
 import type { ExpressionBinder } from './bind-expression.ts';
 import { type QueryBlock, resolveOutwards } from './block.ts';
 
-export function bindAggregate(binder: ExpressionBinder, node: ast.AggregateFunction): Expression {
+export function* bindAggregate(binder: ExpressionBinder, node: ast.AggregateFunction): Steps<Expression> {
   const { aggregates } = binder;
   const outside = bindInEnclosingQuery(binder, node);
   if (outside !== undefined) return outside;
@@ -32,7 +32,8 @@ export function bindAggregate(binder: ExpressionBinder, node: ast.AggregateFunct
     aliases: binder.clause === 'having clause' || binder.clause === 'order clause' ? 'of rows' : 'none',
     having: undefined,
   });
-  const args = inner.bindAll(node.args);
+  if (node.args.length === 1) yield* inner.bindAhead(node.args[0] as ast.Expression);
+  const args = yield* mapInSteps(node.args, (arg) => inner.bind(arg));
   const orderBy = node.orderBy.map((item) => bindOrdinalOrSortItem(inner, args, item));
   const { distinct, separator } = node;
   const options = { distinct, orderBy, ...(separator === undefined ? {} : { separator }) };
@@ -60,9 +61,12 @@ export function bindAggregate(binder: ExpressionBinder, node: ast.AggregateFunct
  */
 function bindInEnclosingQuery(binder: ExpressionBinder, node: ast.AggregateFunction): Expression | undefined {
   const { block: own, aggregates } = binder;
-  if (node.args.some(hasAggregate)) return undefined;
+  if (own.outer === undefined || node.args.some(hasAggregate)) return undefined;
   const references = flatMap([...node.args, ...node.orderBy.map((item) => item.expression)], columnReferences);
-  const home = Math.min(...references.map((reference) => nestingLevelOf(own, reference)));
+  const home = references.reduce(
+    (level, reference) => Math.min(level, nestingLevelOf(own, reference)),
+    Number.POSITIVE_INFINITY,
+  );
   if (home === Number.POSITIVE_INFINITY) {
     if (aggregates !== undefined) return undefined;
     return resolveOutwards(own, ({ enclosing }) => enclosing?.aggregates && enclosing.bindAggregate(node));

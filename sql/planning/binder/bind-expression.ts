@@ -194,8 +194,10 @@ export class ExpressionBinder implements EnclosingClause {
 
   *#bindInSteps(node: ast.Expression): Steps<void> {
     const ahead = (this.#boundAhead ??= new Map());
-    if ('query' in node) {
-      ahead.set(node, toBinaryUnderNamesBinary(this.context.expansion.expression(yield* bindSubquery(this, node))));
+    const isAggregate = node.kind === 'aggregate' && node.over === undefined;
+    const own = 'query' in node ? bindSubquery(this, node) : isAggregate ? bindAggregate(this, node) : undefined;
+    if (own !== undefined) {
+      ahead.set(node, toBinaryUnderNamesBinary(this.context.expansion.expression(yield* own)));
       return;
     }
     const branches = hasBranches(node) ? 1 : 0;
@@ -271,7 +273,7 @@ export class ExpressionBinder implements EnclosingClause {
       case 'row':
         throw sqlErrors.operandColumns(1);
       case 'aggregate':
-        return node.over === undefined ? bindAggregate(this, node) : bindWindowCall(this, node);
+        return node.over === undefined ? this.bindAggregate(node) : bindWindowCall(this, node);
       case 'window-function':
         return bindWindowCall(this, node);
       default:
@@ -429,7 +431,7 @@ export class ExpressionBinder implements EnclosingClause {
   }
 
   bindAggregate(node: ast.AggregateFunction): Expression {
-    return bindAggregate(this, node);
+    return runToCompletion(bindAggregate(this, node));
   }
 
   insertedValue(reference: ast.ColumnReference): Expression | undefined {

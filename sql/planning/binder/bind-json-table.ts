@@ -71,8 +71,7 @@ class JsonTableColumnBinder {
 
   #bindColumn(column: Exclude<ast.JsonTableColumn, { kind: 'nested' }>): JsonTablePathClause['columns'][number] {
     const { name } = column.name;
-    if (this.#names.add(name.toLowerCase()).size <= this.columns.length)
-      throw sqlErrors.dupFieldName(name);
+    if (this.#names.add(name.toLowerCase()).size <= this.columns.length) throw sqlErrors.dupFieldName(name);
     const at = this.columns.length;
     const type =
       column.kind === 'ordinality'

@@ -83,7 +83,10 @@ export function* bindSelect(
   const clauses = { ...base, aggregates, windows };
   const literals = selectListMode(node, tail.orderBy);
   const items = yield* bindSelectList(block, node.items, new ExpressionBinder({ ...clauses, literals }));
-  const groupBy = bindGroupBy(context, node, items, { ...clauses, applies: stages.group });
+  const groupBy =
+    node.groupBy === undefined
+      ? []
+      : yield* bindGroupBy(context, node.groupBy, items, { ...clauses, applies: stages.group });
   if (node.windows.length > 0) checkNamedWindows(windows);
   const having =
     node.having === undefined
@@ -257,13 +260,12 @@ function unknownOrdinal(ordinal: ast.Expression, clause: string): Error {
   return sqlErrors.badField(ordinal.kind === 'integer' ? String(ordinal.value) : '', clause);
 }
 
-function bindGroupBy(
+function* bindGroupBy(
   context: BindContext,
-  node: ast.Select,
+  node: ast.GroupBy,
   items: readonly SelectItem[],
   options: ExpressionBinderOptions & { readonly aggregates: AggregateCollector; readonly windows: WindowCollector },
-): readonly Expression[] {
-  if (node.groupBy === undefined) return [];
+): Steps<readonly Expression[]> {
   const clause = 'group statement';
   const collectors = { aggregates: undefined, windows: undefined };
   const binder = new ExpressionBinder({ ...options, ...collectors, clause, aliases: 'fallback', literals: 'constant' });
@@ -271,7 +273,7 @@ function bindGroupBy(
     ...options.aggregates.calls.map((call) => call.uid),
     ...flatMap(options.windows.windows, (window) => window.calls.map((call) => call.uid)),
   ]);
-  return node.groupBy.items.map(({ expression }) => {
+  return yield* mapInSteps(node.items, ({ expression }) => {
     const ordinal = ordinalOf(expression);
     const bound =
       ordinal === undefined

@@ -4,7 +4,6 @@
  * row. The expression then reads that operator's output column.
  */
 
-import { checkSubqueryCount } from '../plan/expansion-limit.ts';
 import { runToCompletion, type Steps } from '../../../base/index.ts';
 import {
   asNullable,
@@ -17,6 +16,7 @@ import {
 import type * as ast from '../../../parser/index.ts';
 import { plainSelectItem } from '../../../parser/index.ts';
 import { freshColumns } from '../optimizer/optimizer-context.ts';
+import { checkSubqueryCount } from '../plan/expansion-limit.ts';
 import { columnOf, NEGATED_OPERATORS } from '../plan/expressions.ts';
 import type { LogicalPlan, PlanColumn } from '../plan/logical-plan.ts';
 import { nullableColumns, project } from '../plan/plan-builders.ts';

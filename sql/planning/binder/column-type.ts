@@ -183,7 +183,8 @@ function textType(column: string, type: DataType, collation: Collation, tolerate
 }
 
 function enumOrSetType(column: string, type: DataType, collation: Collation, tolerate?: ProblemHandler): FieldType {
-  if (type.elements.length > MAX_ENUM_MEMBERS) throw (type.name === 'enum' ? sqlErrors.tooBigEnum : sqlErrors.tooBigSet)(column);
+  if (type.elements.length > MAX_ENUM_MEMBERS)
+    throw (type.name === 'enum' ? sqlErrors.tooBigEnum : sqlErrors.tooBigSet)(column);
   const elements = type.elements.map(trimEndSpaces);
   if (
     elements.some((element) => element.length > MAX_ENUM_MEMBER_LENGTH && [...element].length > MAX_ENUM_MEMBER_LENGTH)

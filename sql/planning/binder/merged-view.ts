@@ -2,11 +2,11 @@
  * An updatable view in a DML statement. Its base tables appear in the plan as if the statement had named them directly.
  */
 
-import { positionOf } from '../plan/column-positions.ts';
 import { type Expression, sqlErrors, type TableInfo } from '../../../engine/index.ts';
 import type { ViewCondition } from '../../schema/table/view-check.ts';
 import type { PrivilegeRequirement } from '../../statement/required-privileges.ts';
 import { offsetOf } from '../optimizer/access-path.ts';
+import { positionOf } from '../plan/column-positions.ts';
 import { readsAnyColumn, readsOnlyColumns, renumberColumns, uidsOf } from '../plan/expressions.ts';
 import { childrenOf, type DataSource, type LogicalPlan } from '../plan/logical-plan.ts';
 import { addedColumns, computedColumns, expressionsOf, refersTo } from '../plan/plan-walk.ts';

@@ -3,6 +3,7 @@
  * store or a columnar replica. As in MySQL, a hint that names an unknown table or index is ignored.
  */
 
+import { pushAll } from '../../../base/index.ts';
 import type { Expression } from '../../../engine/index.ts';
 import type { Hint } from '../../../parser/index.ts';
 import type { DataSource, IndexHints, LogicalPlan } from '../plan/logical-plan.ts';
@@ -97,7 +98,10 @@ function withIndexHint(
   };
   const usable = names.filter(isUsable);
   if (usable.length === 0 && names.length > 0) return undefined;
-  return { ...source, indexHints: { ...indexHints, [action]: [...new Set([...(indexHints[action] ?? []), ...usable])] } };
+  return {
+    ...source,
+    indexHints: { ...indexHints, [action]: [...new Set([...(indexHints[action] ?? []), ...usable])] },
+  };
 }
 
 function withFixedJoinOrder(plan: LogicalPlan): LogicalPlan {
@@ -116,7 +120,7 @@ function withJoinOrder(from: LogicalPlan, names: readonly string[]): LogicalPlan
     }
     flatten(plan.left);
     flatten(plan.right);
-    conditions.push(...plan.conditions);
+    pushAll(conditions, plan.conditions);
   };
   flatten(from);
   const ordered: LogicalPlan[] = [

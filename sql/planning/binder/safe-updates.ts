@@ -4,6 +4,7 @@
  * small.
  */
 
+import { pushAll } from '../../../base/index.ts';
 import { type Expression, type IndexInfo, RowSet, sqlErrors } from '../../../engine/index.ts';
 import { offsetOf } from '../optimizer/access-path.ts';
 import { COMPARISON_OPERATORS, readsAnyColumn, uidsOf } from '../plan/expressions.ts';
@@ -34,7 +35,7 @@ export function checkSafeUpdate(
   // For `IN (SELECT …)` and similar predicates, this has the comparison that computes a plan column, by uid.
   const quantified = new Map<number, Expression>();
   const visit = (node: LogicalPlan): void => {
-    if (node.kind === 'selection' || node.kind === 'join') conditions.push(...node.conditions);
+    if (node.kind === 'selection' || node.kind === 'join') pushAll(conditions, node.conditions);
     if (node.kind === 'apply' && node.mode.kind === 'quantified') {
       const result = node.columns.at(-1);
       if (result !== undefined) quantified.set(result.uid, node.mode.comparison);

@@ -2,10 +2,10 @@
  * Cardinality estimation: derives the row count of a plan from table statistics, through filters, joins and grouping.
  */
 
-import { positionOf } from '../plan/column-positions.ts';
 import { flatMap, groupBy } from '../../../base/index.ts';
 import type { Expression } from '../../../engine/index.ts';
 import { type ColumnOrigin, type ColumnOrigins, columnOrigins } from '../plan/column-origins.ts';
+import { positionOf } from '../plan/column-positions.ts';
 import {
   argumentsOf,
   bareColumnUids,

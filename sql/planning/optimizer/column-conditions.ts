@@ -4,7 +4,7 @@
  * column's offset in the table. `access-path.ts` matches the result against each index.
  */
 
-import { flatMap } from '../../../base/index.ts';
+import { flatMap, pushAll } from '../../../base/index.ts';
 import {
   type CallExpression,
   type Collation,
@@ -403,7 +403,7 @@ function anyOf(conditions: readonly KeyCondition[]): KeyCondition {
     }
     const known = values.get(next.part);
     if (known !== undefined) {
-      known.push(...next.values);
+      pushAll(known, next.values);
       continue;
     }
     const all = [...next.values];

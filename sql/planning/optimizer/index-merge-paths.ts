@@ -1,5 +1,6 @@
 /** Access paths that collect the keys of their rows first: from a multi-valued or spatial index, or for an OR. */
 
+import { without } from '../../../base/index.ts';
 import {
   type Expression,
   fieldTypes,
@@ -38,7 +39,7 @@ export function indexMergePaths(source: DataSource): readonly AccessPath[] {
   return alternatives.slice(0, MAX_MERGED_OR_CONDITIONS).flatMap((condition) => {
     const sides = operandsOf('or', condition);
     if (indexes.length === 0 || sides.length > MAX_OR_BRANCHES) return [];
-    const others = source.conditions.filter((other) => !alternatives.includes(other));
+    const others = without(source.conditions, alternatives);
     const merged: AccessPath[] = [];
     for (const side of sides) {
       const narrowed = { ...source, conditions: [...others, ...conjunctsIn(side)] };

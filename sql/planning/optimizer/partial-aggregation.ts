@@ -3,6 +3,7 @@
  * groups. The result has the same values and types as the unsplit aggregation.
  */
 
+import { pushAll } from '../../../base/index.ts';
 import {
   type AggregateDescriptor,
   type Expression,
@@ -79,7 +80,7 @@ function splitDistinctAggregation(
     const args = target.all(call.descriptor.args);
     if (args === undefined || args.some(({ type }) => type.class === 'json')) return undefined;
     const inputs = args.map(({ type }, i) => columnAt({ type, name: `argument of ${name}` }, keys.length + i));
-    keys.push(...args);
+    pushAll(keys, args);
     calls.push({ ...call, descriptor: { ...call.descriptor, args: inputs } });
   }
   return phasesOf(plan, keys, [], calls);

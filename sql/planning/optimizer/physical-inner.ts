@@ -9,7 +9,7 @@ import type { PhysicalApply, PhysicalPlan } from '../plan/physical-plan.ts';
 import { ctesOf, freeColumnUids, hasSideEffects, isDeterministicPlan, refersTo } from '../plan/plan-walk.ts';
 import type { AccessPath } from './access-path.ts';
 import type { OptimizerContext } from './optimizer-context.ts';
-import { type OuterColumnSlots } from './resolve.ts';
+import type { OuterColumnSlots } from './resolve.ts';
 
 /** State of building one statement's physical plan. */
 export interface BuildContext {

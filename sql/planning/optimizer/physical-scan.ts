@@ -1,7 +1,7 @@
 /** Builds the operator that reads a table by a chosen access path. */
 
-import { positionOf } from '../plan/column-positions.ts';
 import type { Expression } from '../../../engine/index.ts';
+import { positionOf } from '../plan/column-positions.ts';
 import { columnUidsOfAll } from '../plan/expressions.ts';
 import { mapRanges } from '../plan/key-ranges.ts';
 import type { DataSource, PlanColumn, SortItem } from '../plan/logical-plan.ts';

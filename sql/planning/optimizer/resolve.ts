@@ -3,9 +3,9 @@
  * input. A column of an outer query becomes a parameter, which the enclosing Apply operator sets for each outer row.
  */
 
-import { positionsOf } from '../plan/column-positions.ts';
 import { assert } from '../../../base/index.ts';
 import type { Expression } from '../../../engine/index.ts';
+import { positionsOf } from '../plan/column-positions.ts';
 import { mapSortItems, outerParameter, rewrite } from '../plan/expressions.ts';
 import type { PlanColumn, SortItem } from '../plan/logical-plan.ts';
 

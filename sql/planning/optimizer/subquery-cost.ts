@@ -3,7 +3,7 @@
  * differs between those ways: early stops, sorts, repeated runs, and the speed of each engine.
  */
 
-import { memoized } from '../../../base/index.ts';
+import { memoized, without } from '../../../base/index.ts';
 import { type Apply, childrenOf, type Join, type Limit, type LogicalPlan } from '../plan/logical-plan.ts';
 import { bothJoinOrders, firstRow } from '../plan/plan-builders.ts';
 import { isCorrelated, mapChildren, sourcesOf } from '../plan/plan-walk.ts';
@@ -61,7 +61,7 @@ export function withRowStoreScans(plan: LogicalPlan): LogicalPlan {
 export function addedJoinCost(plan: Join, asking: number): number {
   const { left, right, conditions } = plan;
   const { others } = equiKeys(plan);
-  const keys = conditions.filter((condition) => !others.includes(condition));
+  const keys = without(conditions, others);
   const pairs = joinRows({ plan: left, rows: asking }, { plan: right, rows: estimateRows(right) }, keys);
   const hashing = (hashJoinCost(estimateRows(right), asking) + pairs * JOIN_OUTPUT_COST) * engineCostFactor(plan);
   const lookup = keys.length === 0 ? undefined : findLookup(plan);

@@ -3,6 +3,7 @@
  * columns under unique keys and the equalities that every row satisfies.
  */
 
+import { pushAll, without } from '../../../base/index.ts';
 import type { Expression, IndexInfo, TableInfo } from '../../../engine/index.ts';
 import {
   argumentsOf,
@@ -76,15 +77,18 @@ function groupKeyWeight({ type }: Expression): number {
 
 /** Collects only the dependencies that also hold for the NULL-extended rows of outer joins. */
 function collectKeys(plan: LogicalPlan, into: Dependency[]): void {
-  if (plan.kind === 'data-source') into.push(...keyDependencies(plan, provenKeys(plan.table)));
+  if (plan.kind === 'data-source') pushAll(into, keyDependencies(plan, provenKeys(plan.table)));
   if (plan.kind === 'join' && (plan.type === 'inner' || plan.type === 'left')) {
     const found = plan.type === 'inner' ? plan.conditions.flatMap(equalityDependencies) : uniqueMatchDependencies(plan);
     // A column that equals a constant may also be NULL above an outer join.
-    into.push(...found.filter(({ determinants }) => determinants.length > 0));
+    pushAll(
+      into,
+      found.filter(({ determinants }) => determinants.length > 0),
+    );
   }
   if (plan.kind === 'projection') {
     for (const [uid, value] of computedColumns(plan))
-      if (value.kind === 'column') into.push(...equivalence(value.index, uid));
+      if (value.kind === 'column') pushAll(into, equivalence(value.index, uid));
   }
   if (plan.kind === 'set-operation' || plan.kind === 'cte-reference' || plan.kind === 'recursive-cte') return;
   for (const child of childrenOf(plan)) collectKeys(child, into);
@@ -97,7 +101,7 @@ function uniqueMatchDependencies({ right, conditions }: Join): readonly Dependen
   if (!conditions.every(isPlain) || !hasOneRowPerKey(right, conditions)) return [];
   const determined = right.columns.map(({ uid }) => uid);
   const used = conditions.flatMap((condition) => [...columnUids(condition)]);
-  return [{ determinants: used.filter((uid) => !determined.includes(uid)), determined }];
+  return [{ determinants: without(used, determined), determined }];
 }
 
 function closure(dependencies: readonly Dependency[], groupBy: readonly Expression[]): Set<number> {

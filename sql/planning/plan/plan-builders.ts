@@ -1,8 +1,8 @@
 /** Constructors of logical plan nodes that compute `columns` consistently. */
 
-import { checkSubqueryCount } from './expansion-limit.ts';
 import { memoized } from '../../../base/index.ts';
 import { type Expression, roundedToDeclaredScale } from '../../../engine/index.ts';
+import { checkSubqueryCount } from './expansion-limit.ts';
 import { columnOf, integerConstant, mapSortItems, uidsOf } from './expressions.ts';
 import type {
   AggregateCall,

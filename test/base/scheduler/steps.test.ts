@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { mapInSteps, runSteps, runToCompletion, type Timers, withScheduler, type Steps } from '../../../base/index.ts';
+import { mapInSteps, runSteps, runToCompletion, type Steps, type Timers, withScheduler } from '../../../base/index.ts';
 
 /** Each item takes a millisecond. */
 function squares(count: number, activeRounds = 0) {

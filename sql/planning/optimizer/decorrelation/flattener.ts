@@ -4,6 +4,7 @@
  * operator needs it.
  */
 
+import { without } from '../../../../base/index.ts';
 import { type Expression, fieldTypes, resolveWindowFunction } from '../../../../engine/index.ts';
 import { nodeCount } from '../../plan/expansion-limit.ts';
 import {
@@ -109,7 +110,7 @@ export class Flattener {
     switch (plan.kind) {
       case 'data-source': {
         const conditions = plan.conditions.filter((condition) => this.#canStayInSubquery(condition));
-        const pulled = plan.conditions.filter((condition) => !conditions.includes(condition));
+        const pulled = without(plan.conditions, conditions);
         return flatSubquery({ ...plan, conditions, onlyTested: undefined }, pulled);
       }
       case 'selection':
@@ -166,7 +167,7 @@ export class Flattener {
     const all = conditions.map((condition) => substituteColumns(condition, input.values));
     if (input.having !== undefined) return { ...input, having: [...input.having, ...all] };
     const staying = all.filter((condition) => this.#canStayInSubquery(condition));
-    const pulled = all.filter((condition) => !staying.includes(condition));
+    const pulled = without(all, staying);
     return { ...input, plan: select(input.plan, staying), conditions: [...input.conditions, ...pulled] };
   }
 
@@ -195,7 +196,7 @@ export class Flattener {
     if (input === undefined || domain === undefined) return undefined;
     const { substitute, conditions } = domain;
     const late = input.having ?? this.fallibleFilters(input);
-    const on = input.conditions.filter((condition) => !late.includes(condition));
+    const on = without(input.conditions, late);
     const joined = join(input.having === undefined ? 'inner' : 'left', domain.plan, input.plan, on.map(substitute));
     const computed = new Map<PlanColumn, Expression>();
     for (const [uid, value] of input.values) computed.set({ uid, type: value.type, name: 'value' }, substitute(value));
@@ -354,7 +355,7 @@ export class Flattener {
     const staying = all.filter((condition) => this.#canStayInSubquery(condition));
     return {
       plan: join('inner', left.plan, right.plan, [...staying, ...this.#sharedKeys(left, right)], plan.straight),
-      conditions: [...left.conditions, ...right.conditions, ...all.filter((condition) => !staying.includes(condition))],
+      conditions: [...left.conditions, ...right.conditions, ...without(all, staying)],
       values,
     };
   }

@@ -4,8 +4,8 @@
  * also sees the rows that the join drops.
  */
 
-import { positionOf } from '../../plan/column-positions.ts';
 import type { Expression } from '../../../../engine/index.ts';
+import { positionOf } from '../../plan/column-positions.ts';
 import { columnOf, columnUids, rewrite, sameExpression } from '../../plan/expressions.ts';
 import { haveSameOrdering } from '../../plan/functional-dependency.ts';
 import {
@@ -97,8 +97,7 @@ function isExpensive(expression: Expression): boolean {
  */
 function fannedOutJoinInput(plan: LogicalPlan, read: ReadonlySet<number>, keepsNull: boolean): LogicalPlan | undefined {
   if (read.size === 0 || estimateRows(plan) < MIN_JOINED_ROWS) return undefined;
-  const hasAll = ({ columns }: LogicalPlan): boolean =>
-    [...read].every((uid) => positionOf(columns, uid) >= 0);
+  const hasAll = ({ columns }: LogicalPlan): boolean => [...read].every((uid) => positionOf(columns, uid) >= 0);
   const inputOf = (node: LogicalPlan): LogicalPlan | undefined => {
     if (node.kind !== 'join') return node.kind === 'selection' ? [node.child].find(hasAll) : undefined;
     const mayUseRight = node.type === 'inner' || (node.type === 'left' && keepsNull);

@@ -5,7 +5,7 @@
  * deduplicated for this purpose if that avoids a table scan.
  */
 
-import { memoized, runToCompletion, type Steps } from '../../../../base/index.ts';
+import { memoized, pushAll, runToCompletion, type Steps } from '../../../../base/index.ts';
 import type { Expression } from '../../../../engine/index.ts';
 import { columnUidsOfAll } from '../../plan/expressions.ts';
 import { hasOneRowPerKey } from '../../plan/functional-dependency.ts';
@@ -107,7 +107,7 @@ class JoinGroup {
       if (keys !== undefined) {
         addColumns(keys.columns, this.inputs.length);
         this.inputs.push({ plan: keys, type: 'inner', conditions: [], needs: 0n });
-        for (const condition of conditions) this.#expressions.push(condition);
+        pushAll(this.#expressions, conditions);
         this.hasMoreColumns = true;
       } else {
         this.inputs.push({ plan: input, type, conditions, needs: needsOf(conditions) });
@@ -158,7 +158,7 @@ class JoinGroup {
     yield* this.#flattenJoins(plan.left);
     if (plan.type === 'inner') {
       yield* this.#flattenJoins(plan.right);
-      for (const condition of plan.conditions) this.#expressions.push(condition);
+      pushAll(this.#expressions, plan.conditions);
     } else {
       this.#filteringJoins.push(plan);
     }

@@ -3,6 +3,7 @@
  * index scan may then read them.
  */
 
+import { pushAll } from '../../../../base/index.ts';
 import type { Expression } from '../../../../engine/index.ts';
 import { positionOf } from '../../plan/column-positions.ts';
 import { columnOf, isVolatile } from '../../plan/expressions.ts';
@@ -33,7 +34,7 @@ function looseScanGroupsOf(
   for (const { descriptor } of aggregates) {
     const { name, args, distinct, orderBy } = descriptor;
     if (name === 'min' || name === 'max') extremes.push({ name, offset: tableColumnOffset(input, args[0]) });
-    else if (distinct && orderBy.length === 0) grouped.push(...args);
+    else if (distinct && orderBy.length === 0) pushAll(grouped, args);
     else return undefined;
   }
   const offsets = grouped.flatMap((expression) => tableColumnOffset(input, expression) ?? []);
