@@ -216,7 +216,7 @@ async function openConfiguredSqlLayer(
     outsideFiles: realOutsideFiles,
     memory,
     memoryBudget,
-    transfers: new TransferMemory(shares.transferBytes, env.timers),
+    transfers: new TransferMemory(shares.transferBytes, env.timers, () => memoryBudget.areWriteBuffersOverfull()),
   });
   const { offload } = layer;
   if (offload !== undefined) memoryBudget.trackProcessUsage('helpers', () => offload.helpers.processIds);

@@ -31,6 +31,8 @@ const OFF_HEAP_COMPONENTS: readonly MeasuredComponent[] = ['transfers', 'range_c
 /** The rest allows for the growth of a large write until the memory is released. */
 const NEARLY_USED_UP_SHARE = 0.85;
 
+const OVERFULL_RATIO = 2;
+
 export class MemoryBudget {
   readonly plan: MemoryPlan;
   /** The host as the server's layers should see it: with the memory and the heap that the budget gives them. */
@@ -69,6 +71,12 @@ export class MemoryBudget {
   /** Returns whether memory that is kept only for speed should be released. */
   isNearlyUsedUp(): boolean {
     return this.usage().reduce((sum, { usedBytes }) => sum + usedBytes, 0) > NEARLY_USED_UP_SHARE * this.totalBytes;
+  }
+
+  /** Returns whether the store of this process flushes its writes much slower than it gets them. */
+  areWriteBuffersOverfull(): boolean {
+    const usedBytes = this.#usageReaders.get('write_buffers')?.() ?? 0;
+    return usedBytes > OVERFULL_RATIO * this.plan.parts.writeBuffers * MEGABYTE;
   }
 
   usage(): readonly MemoryUse[] {

@@ -6,7 +6,7 @@
  * the largest page, row or packet of a statement. Small statements are not counted, and therefore never wait.
  */
 
-import { MEGABYTE, recoverWith, suppressUnhandled, type Timers } from '../../base/index.ts';
+import { MEGABYTE, pause, recoverWith, suppressUnhandled, type Timers } from '../../base/index.ts';
 import { StatementSuspended, sqlErrors, TARGET_BATCH_BYTES } from '../../engine/index.ts';
 import { MemoryPool, Reservation } from './memory-pool.ts';
 
@@ -17,6 +17,9 @@ const REQUEST_COPIES = 2;
 /** A commit exists as a Raft entry, and in the memtable and the change feed. A large one is sent in parts. */
 const COMMIT_COPIES = 2;
 const MAX_COMMIT_PART_BYTES = 4 * MEGABYTE;
+/** The longest that a commit waits for the store to flush. A large transaction keeps the buffers full until it ends. */
+const MAX_FLUSH_WAIT_MS = 3000;
+const FLUSH_POLL_MS = 20;
 /** A statement may exceed its pool to have this many of its largest page. */
 const MIN_PAGES_PER_STATEMENT = 8;
 
@@ -46,8 +49,13 @@ export class TransferMemory {
   readonly commits: MemoryPool;
   /** The values that open transactions have written. They spill instead of waiting. */
   readonly uncommitted: MemoryPool;
+  readonly #timers: Timers;
+  readonly #isStoreBehind: () => boolean;
 
-  constructor(limitBytes: number, timers: Pick<Timers, 'after'>) {
+  /** `isStoreBehind` returns whether unflushed writes take too much of this process's memory. */
+  constructor(limitBytes: number, timers: Timers, isStoreBehind = (): boolean => false) {
+    this.#timers = timers;
+    this.#isStoreBehind = isStoreBehind;
     const pool = (sixteenths: number): MemoryPool => new MemoryPool(Math.floor((limitBytes * sixteenths) / 16), timers);
     this.limitBytes = limitBytes;
     this.results = pool(8);
@@ -58,6 +66,15 @@ export class TransferMemory {
 
   get usedBytes(): number {
     return this.results.usedBytes + this.requests.usedBytes + this.commits.usedBytes + this.uncommitted.usedBytes;
+  }
+
+  /** Returns a promise while the store is behind. */
+  whenStoreHasRoom(checkKilled: () => void, leftMs = MAX_FLUSH_WAIT_MS): Promise<void> | undefined {
+    if (leftMs <= 0 || !this.#isStoreBehind()) return undefined;
+    return pause(this.#timers, FLUSH_POLL_MS).then(() => {
+      checkKilled();
+      return this.whenStoreHasRoom(checkKilled, leftMs - FLUSH_POLL_MS);
+    });
   }
 
   openSession(checkKilled: () => void): SessionTransfers {
@@ -225,7 +242,11 @@ export class SessionTransfers {
     if (wantedBytes < SMALL_BYTES) return undefined;
     const options = { allocatedBytes: 0, checkInterrupted: this.#checkKilled };
     // Failing would free nothing that committing does not.
-    return this.#memory.commits.reserve(this.#commit, wantedBytes, options)?.catch(recoverWith(this.#checkKilled));
+    const reserved = this.#memory.commits
+      .reserve(this.#commit, wantedBytes, options)
+      ?.catch(recoverWith(this.#checkKilled));
+    const hasRoom = (): Promise<void> | undefined => this.#memory.whenStoreHasRoom(this.#checkKilled);
+    return reserved === undefined ? hasRoom() : reserved.then(hasRoom);
   }
 
   endTransaction(): void {

@@ -132,6 +132,8 @@ export const overBinlog: Reader = (server, stall) =>
 export async function postQuery({ httpPort }: Server, query: string): Promise<IncomingMessage> {
   const url = `http://127.0.0.1:${httpPort}/psdb.v1alpha1.Database/Execute`;
   const sent = request(url, { method: 'POST', headers: basic(`root+${DATABASE}`), agent: false });
+  // After a refusal, the server may close the connection before the whole body has been sent.
+  sent.on('error', () => undefined);
   const [response] = await once(sent.end(JSON.stringify({ query })), 'response');
   return response;
 }

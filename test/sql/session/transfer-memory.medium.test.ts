@@ -20,7 +20,9 @@ const TABLES = [
   { table: 'rows_400kb', rows: 40, rowBytes: 400_000 },
 ];
 
-const transfers = new TransferMemory(64 * MEGABYTE, realEnv.timers);
+/** The store is behind for this many further checks. */
+let checksBehind = 0;
+const transfers = new TransferMemory(64 * MEGABYTE, realEnv.timers, () => checksBehind > 0 && checksBehind-- > 0);
 let server: SqlServer;
 let admin: Connection;
 let nextConnectionId = 1000;
@@ -196,6 +198,15 @@ test('a commit that waits for memory can be killed, and is then rolled back', as
   release();
   await admin.query('INSERT INTO written VALUES (1, NULL); DELETE FROM written');
   assert.equal(transfers.usedBytes, 0);
+});
+
+test('a large commit waits while the store is behind, and a small one does not', async () => {
+  checksBehind = 3;
+  await admin.query("INSERT INTO written VALUES (1, 'x')");
+  assert.equal(checksBehind, 3);
+  await admin.query("INSERT INTO written VALUES (2, REPEAT('x', 1e6))");
+  assert.equal(checksBehind, 0);
+  await admin.query('DELETE FROM written');
 });
 
 test('the values of an open transaction are charged, and spill if other transactions have the memory', async () => {
