@@ -158,7 +158,9 @@ function factsOf(state: CommitState, isInOneRegion: boolean, prewritesValidate: 
 }
 
 async function ingestNewKeys(committing: CommittingTransaction, mutations: readonly Mutation[]): Promise<CommitResult> {
-  const { context, startTs } = committing;
+  const { context, startTs, bound } = committing;
+  // This stops a client that has lost its schema lease, and whose keys may have been discarded.
+  if (bound !== undefined && startTs > bound.allowedUntil) await bound.allow(startTs);
   const pairs = mutations as readonly KvPair[];
   const rejected = new Set(await ingestPairs(context, { pairs, asOf: startTs, areDistinct: false }));
   if (rejected.size === 0) return { commitTs: startTs };

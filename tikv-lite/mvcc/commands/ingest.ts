@@ -1,11 +1,11 @@
 /**
- * Ingest: writes key-value pairs as versions with commit_ts 0, for an index that is being built or a backup that is
+ * Ingest: writes key-value pairs as versions with commit_ts 0, for a table or index that is being built or a backup that is
  * being restored. No statement reads these keys yet, but transactions may already write them. The versions of those
  * transactions are newer and take precedence, so ingestion causes no write conflicts and waits for no locks.
  */
 
 import { type Key, type KvPair, NO_TS, type Ts } from '../../../base/index.ts';
-import type { FixedWidthPairs } from '../../../engine/index.ts';
+import { type FixedWidthPairs, HANDLE_START } from '../../../engine/index.ts';
 import { Changes } from '../changes.ts';
 import type { MvccReader } from '../reader.ts';
 import { commitTsOf, isPut, isVersion, valueBytesOf } from '../version.ts';
@@ -26,13 +26,37 @@ export interface IngestResult {
   readonly left: readonly Key[];
 }
 
-export function ingest(reader: MvccReader, { pairs, asOf, areDistinct }: IngestRequest): IngestResult {
-  const changes = new Changes(pairs.length);
-  const left: Key[] = [];
+/** A request with fewer pairs than this for each table is not divided. */
+const MIN_RUN_PAIRS = 8;
+
+export function ingest(reader: MvccReader, request: IngestRequest): IngestResult {
+  const result = { changes: new Changes(request.pairs.length), left: [] };
+  for (const pairs of runsOf(request.pairs)) ingestRun(reader, { ...request, pairs }, result);
+  return result;
+}
+
+/** Divides the pairs by table, and rows from index entries. Each part usually lies after all keys of its own range. */
+function runsOf(pairs: readonly KvPair[]): readonly (readonly KvPair[])[] {
+  const runs: (readonly KvPair[])[] = [];
+  for (let from = 0; from < pairs.length;) {
+    const prefix = pairs[from]!.key.slice(0, HANDLE_START);
+    let end = pairs.at(-1)!.key.startsWith(prefix) ? pairs.length : from + 1;
+    while (pairs[end]?.key.startsWith(prefix) === true) end++;
+    if (runs.push(pairs.slice(from, end)) * MIN_RUN_PAIRS > pairs.length) return [pairs];
+    from = end;
+  }
+  return runs;
+}
+
+function ingestRun(
+  reader: MvccReader,
+  { pairs, asOf, areDistinct }: IngestRequest,
+  { changes, left }: { readonly changes: Changes; readonly left: Key[] },
+): void {
   const isEmpty = reader.isEmptyBetween(pairs[0]!.key, pairs[pairs.length - 1]!.key);
   if (isEmpty && (!areDistinct || pairs.every(({ key }) => reader.lock(key) === undefined))) {
     changes.putFirstVersions(pairs, NO_TS, NO_TS);
-    return { changes, left };
+    return;
   }
   for (const { key, value } of pairs) {
     const newest = isEmpty ? undefined : reader.newest(key);
@@ -42,7 +66,6 @@ export function ingest(reader: MvccReader, { pairs, asOf, areDistinct }: IngestR
     } else if (areDistinct && reader.lock(key) !== undefined) left.push(key);
     else changes.putVersion(key, newest, { kind: 'put', startTs: NO_TS, commitTs: NO_TS, value });
   }
-  return { changes, left };
 }
 
 /** Returns undefined if any key exists within their range. */
