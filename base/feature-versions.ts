@@ -28,6 +28,8 @@ export const FEATURES = {
   'gateway-monitoring': 31,
   /** The grants of an account are stored in records of their own. */
   'grant-records': 31,
+  /** A table copy ingests its rows, and the gateway that takes its job over starts it again in other key ranges. */
+  'ingested-copies': 31,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

@@ -8,8 +8,6 @@
 import type { TableId } from '../../base/index.ts';
 import {
   callsFunction,
-  hasEntryPerRow,
-  type IndexInfo,
   recordRange,
   sqlErrors,
   stableTableId,
@@ -18,26 +16,25 @@ import {
 } from '../../engine/index.ts';
 import type { LoadData } from '../../parser/index.ts';
 import type { Transaction } from '../../tikv-lite/index.ts';
+import { deferIndexes } from '../execution/ddl/deferred-indexes.ts';
 import { loadIndexes } from '../execution/ddl/index-load.ts';
 import { writeAndStoreVectorFormats } from '../execution/ddl/vector-formats.ts';
 import { type LoadBatch, LoadPlan } from '../execution/dml/load-rows.ts';
 import { lockTimeoutMs } from '../execution/executor/table-guard.ts';
 import { isTemporaryTable } from '../metadata/temporary-ids.ts';
 import type { PlanEnvironment } from '../planning/binder/bind-context.ts';
-import { type BoundInsert, bindLoad, type LoadOptions } from '../planning/binder/bind-insert.ts';
+import { bindLoad, type LoadOptions } from '../planning/binder/bind-insert.ts';
 import { putBinlogMetadata } from '../schema/catalog/binlog-records.ts';
 import type { Catalog } from '../schema/catalog/catalog.ts';
 import type { CatalogSnapshot } from '../schema/catalog/catalog-snapshot.ts';
 import { MaxKeyTracker } from '../schema/table/ascending-keys.ts';
+import { BatchPipeline } from '../schema/table/batch-pipeline.ts';
 import { preSplit } from '../schema/table/pre-split.ts';
 import { tableCodec } from '../schema/table/table-codec.ts';
 import { isEmptyRange } from '../schema/table/table-scan.ts';
 import { checksForeignKeys } from '../schema/table/write-session.ts';
 import { inTransaction } from '../statement/in-transaction.ts';
 import type { StatementContext } from '../statement/statement-context.ts';
-
-const MAX_TRANSACTION_BYTES = 1 << 28;
-const MAX_PENDING_COMMITS = 8;
 
 export interface ShadowTableLoad {
   readonly catalog: Catalog;
@@ -98,27 +95,26 @@ export async function fillHiddenTable(
   table: TableInfo,
   fill: (insert: InsertBatch) => Promise<void>,
 ): Promise<void> {
-  const { catalog, context } = load;
+  const { catalog, context, environment, statement, options } = load;
   await preSplit(catalog, context, table);
   // Scanning the new range lets the store learn that it is empty.
   await isEmpty(catalog, table);
-  const later = table.indexes.filter(canDeferIndex);
-  const indexes = table.indexes.filter((index) => !later.includes(index));
-  const writer = new ShadowTableWriter(load, database, { ...table, indexes });
-  try {
-    await fill((batch) => writer.insert(batch));
-  } finally {
-    await writer.awaitPendingCommits();
-  }
-  await loadIndexes({ storage: catalog.storage, evaluation: context.evaluation }, table, later);
-}
-
-/**
- * Returns whether the index can be built after the load. Inserting its entries in file order would cause random writes
- * and repeated compaction. Unique indexes are needed from the start, because they decide which rows are accepted.
- */
-function canDeferIndex(index: IndexInfo): boolean {
-  return !index.unique && hasEntryPerRow(index);
+  const { table: target, deferred } = deferIndexes(table);
+  const schema = environment.catalog.withTable(database, target);
+  const bound = bindLoad(statement, { ...environment, catalog: schema }, options);
+  const plan = new LoadPlan(bound, catalog, tableCodec(target).hasUniqueIndex ? undefined : new MaxKeyTracker());
+  const batches = new BatchPipeline(catalog.storage, { writesNewKeys: !bound.replace });
+  await batches.run(() =>
+    fill(async (batch) => {
+      context.evaluation.checkInterrupted();
+      // REPLACE changes the rows of earlier batches.
+      if (bound.replace) await batches.flush();
+      await batches.write((transaction) =>
+        plan.execute(inTransaction(context, transaction, transaction.startTs, { changeNotes: undefined }), batch),
+      );
+    }),
+  );
+  await loadIndexes({ storage: catalog.storage, evaluation: context.evaluation }, table, deferred);
 }
 
 /** Returns whether a shadow table can be used. Triggers rule it out, because they can access anything. */
@@ -162,72 +158,4 @@ async function swapInShadowTable(
     const settings = notes?.session?.sessionMetadata(false)?.settings;
     if (settings !== undefined) putBinlogMetadata(transaction, order, { kind: 'begin', settings });
   });
-}
-
-/**
- * Inserts batches into the shadow table, each in its own transaction. Commits are pipelined: the next batch is built
- * while earlier ones commit, and sees their rows as its own. With REPLACE, batches run one at a time.
- */
-class ShadowTableWriter {
-  readonly #load: ShadowTableLoad;
-  readonly #boundInsert: BoundInsert;
-  readonly #plan: LoadPlan;
-  readonly #pendingCommits = new Map<Transaction, Promise<void>>();
-  #failure: { readonly error: unknown } | undefined;
-
-  constructor(load: ShadowTableLoad, database: string, table: TableInfo) {
-    const { catalog, environment, statement, options } = load;
-    const schema = environment.catalog.withTable(database, table);
-    this.#load = load;
-    this.#boundInsert = bindLoad(statement, { ...environment, catalog: schema }, options);
-    const rising = tableCodec(table).hasUniqueIndex ? undefined : new MaxKeyTracker();
-    this.#plan = new LoadPlan(this.#boundInsert, catalog, rising);
-  }
-
-  async insert(batch: LoadBatch): Promise<void> {
-    const { catalog, context } = this.#load;
-    context.evaluation.checkInterrupted();
-    const { replace } = this.#boundInsert;
-    await this.#limitPendingCommits(replace ? 0 : MAX_PENDING_COMMITS);
-    // Collect the committing transactions before taking the timestamp, so that none is missed by both.
-    const behind = [...this.#pendingCommits.keys()];
-    const ts = await catalog.storage.currentTs();
-    const transaction = catalog.storage.begin(ts, {
-      mode: 'optimistic',
-      maxMemoryBytes: MAX_TRANSACTION_BYTES,
-      writesNewKeys: !replace,
-      behind,
-    });
-    try {
-      await this.#plan.execute(inTransaction(context, transaction, ts, { changeNotes: undefined }), batch);
-    } catch (error) {
-      await transaction.rollback();
-      throw error;
-    }
-    this.#commit(transaction);
-  }
-
-  #commit(transaction: Transaction): void {
-    const committed = Promise.resolve(transaction.commit()).then(
-      () => undefined,
-      (error: unknown) => {
-        this.#failure ??= { error };
-      },
-    );
-    this.#pendingCommits.set(
-      transaction,
-      committed.then(() => void this.#pendingCommits.delete(transaction)),
-    );
-  }
-
-  /** Waits until at most `count` commits are in flight, oldest first. Throws if one has failed. */
-  async #limitPendingCommits(count: number): Promise<void> {
-    while (this.#pendingCommits.size > count) await this.#pendingCommits.values().next().value;
-    if (this.#failure !== undefined) throw this.#failure.error;
-  }
-
-  /** Waits until every batch has committed or failed. */
-  async awaitPendingCommits(): Promise<void> {
-    await this.#limitPendingCommits(0);
-  }
 }

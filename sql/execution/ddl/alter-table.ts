@@ -387,9 +387,10 @@ async function alterByCopy(
     const { map, numbering } = rowMapping(context, before, after, evaluation);
     const sorted = order ?? (numbering.column && clusteredOrder(before));
     const keys = sorted && sortedKeys(storage.snapshot(await storage.currentTs()), before, sorted, evaluation);
+    const copy = { from: before, to: after, map, isNew: true };
     const rows = await (keys === undefined
-      ? copyTable(context, { from: before, to: after, map, rows: numbering.column && implicitPrimaryKey(before) })
-      : copyRowsInKeyOrder(context, { from: before, to: after, map }, keys));
+      ? copyTable(context, { ...copy, rows: numbering.column && implicitPrimaryKey(before) })
+      : copyRowsInKeyOrder(context, copy, keys));
     if (numbering.hasGenerated) log('numbered');
     await checkCopiedRows(context, { database, before, after });
     await changeSchema(context, async (schema) => {

@@ -4,6 +4,7 @@
  */
 
 import {
+  chain,
   type Key,
   type KeyRange,
   type KvPair,
@@ -16,7 +17,6 @@ import {
   type Datum,
   decodeIntHandle,
   type EvaluationContext,
-  type Handle,
   hasEntryPerRow,
   type IndexInfo,
   recordRanges,
@@ -25,19 +25,26 @@ import {
   type TimeZone,
   yieldOrInterrupt,
 } from '../../../engine/index.ts';
-import type { Storage, Transaction } from '../../../tikv-lite/index.ts';
+import type { Reader, Storage, Transaction } from '../../../tikv-lite/index.ts';
 import { inTransaction } from '../../metadata/metadata-transaction.ts';
 import { firstPage, pagesOf } from '../../metadata/range-scans.ts';
 import type { Catalog } from '../../schema/catalog/catalog.ts';
+import { MaxKeyTracker } from '../../schema/table/ascending-keys.ts';
+import { BatchPipeline } from '../../schema/table/batch-pipeline.ts';
+import { ShadowRowWriter } from '../../schema/table/shadow-rows.ts';
 import type { StoredRow } from '../../schema/table/stored-row.ts';
-import { type TableCodec, tableCodec } from '../../schema/table/table-codec.ts';
+import { tableCodec } from '../../schema/table/table-codec.ts';
 import { scanRecords } from '../../schema/table/table-scan.ts';
-import { TableWriter, valueAt } from '../../schema/table/table-writer.ts';
+import { TableWriter } from '../../schema/table/table-writer.ts';
 import type { DdlContext } from './ddl-context.ts';
+import { deferIndexes } from './deferred-indexes.ts';
+import { loadIndexes } from './index-load.ts';
 
 const BATCH_ROWS = 512;
+const COPY_PAGE_ROWS = 1024;
+const COPY_PAGE_BYTES = 8 << 20;
 const LOCK_WAIT_MS = 50_000;
-export const TRANSACTION_BYTES = 256 << 20;
+const TRANSACTION_BYTES = 256 << 20;
 
 /** Handles the records of one batch inside the batch's transaction. */
 type BatchWork = (transaction: Transaction, records: readonly KvPair[]) => Promise<void>;
@@ -94,6 +101,8 @@ export interface TableCopy {
   readonly from: TableInfo;
   readonly to: TableInfo;
   readonly map: RowMapping;
+  /** `to` has no rows, and nothing but this copy has written to it. Its rows are then ingested. */
+  readonly isNew?: boolean;
 }
 
 interface ScanningCopy extends TableCopy {
@@ -106,99 +115,110 @@ interface ScanningCopy extends TableCopy {
  * is an index of `from`, all rows are copied in its order. Hidden row ids come from `nextRowId` if it is given,
  * and are otherwise preserved. Throws 1062 on a duplicate key.
  */
-export function copyTable({ catalog: { storage, ids }, statement }: DdlContext, copy: ScanningCopy): Promise<number> {
-  const { from, to, map, rows = recordRanges(from), nextRowId } = copy;
-  const zone = statement.evaluation.timeZone;
+export function copyTable(context: DdlContext, copy: ScanningCopy): Promise<number> {
+  const { from, rows = recordRanges(from) } = copy;
+  const { storage } = context.catalog;
   const source = tableCodec(from);
-  const target = new TableWriter(to);
-  const decoder = source.rowDecoder();
-  let number = 0;
-  const { hasRowId } = target.codec;
-  const kept =
-    hasRowId && source.hasRowId && nextRowId === undefined ? { ids, from, to: target.codec, zone } : undefined;
   const index = 'id' in rows && from.partitioning === undefined ? source.indexCodec(rows) : undefined;
   const ranges = index === undefined ? ('id' in rows ? recordRanges(from) : rows) : [prefixRange(index.prefix)];
-  return forEachBatch(storage, ranges, async (transaction, page) => {
-    const keys = index && page.map(({ key, value }) => source.recordKey(index.decodeHandle(key, value)));
-    for (const { key, value } of keys === undefined ? page : await readRecordsByKey(transaction, keys)) {
-      const oldHandle = source.handleOf(key);
-      number++;
-      const values = map(decoder.decode(oldHandle, value, zone), number);
-      const rowId = hasRowId && nextRowId !== undefined ? await nextRowId() : number;
-      const handle =
-        kept === undefined
-          ? target.codec.handle(values, rowId, zone)
-          : await preservedRowHandle(kept, transaction, { handle: oldHandle, values });
-      await target.putShadowRow(transaction, { handle, values }, zone, () => yieldOrInterrupt(statement.evaluation));
+  async function* pages(): AsyncGenerator<readonly KvPair[]> {
+    for (const { start, end } of ranges) {
+      for (let next = start; ;) {
+        const snapshot = storage.snapshot(await storage.currentTs());
+        const page = await readCopyPage(snapshot, { start: next, end });
+        const last = page.at(-1);
+        if (last === undefined) break;
+        next = nextKey(last.key);
+        const keys = index && page.map(({ key, value }) => source.recordKey(index.decodeHandle(key, value)));
+        yield keys === undefined ? page : await readRecordsByKey(snapshot, keys);
+      }
     }
+  }
+  return copyPages(context, copy, pages(), { keepsRowIds: source.hasRowId && copy.nextRowId === undefined });
+}
+
+/** Like `copyTable`, in the order of `keys`. Hidden row ids are assigned in that order. */
+export function copyRowsInKeyOrder(
+  context: DdlContext,
+  copy: TableCopy,
+  keys: AsyncIterable<readonly Key[]>,
+): Promise<number> {
+  const { storage } = context.catalog;
+  async function* pages(): AsyncGenerator<readonly KvPair[]> {
+    for await (const page of keys) yield readRecordsByKey(storage.snapshot(await storage.currentTs()), page);
+  }
+  return copyPages(context, copy, pages(), { keepsRowIds: false });
+}
+
+async function copyPages(
+  { catalog: { storage, ids }, statement: { evaluation } }: DdlContext,
+  { from, to, map, isNew = false, nextRowId }: ScanningCopy,
+  pages: AsyncIterable<readonly KvPair[]>,
+  { keepsRowIds }: { readonly keepsRowIds: boolean },
+): Promise<number> {
+  const zone = evaluation.timeZone;
+  const source = tableCodec(from);
+  const decoder = source.rowDecoder();
+  const { table, deferred } = isNew ? deferIndexes(to) : { table: to, deferred: [] };
+  const target = new ShadowRowWriter(storage, evaluation, table, isNew ? new MaxKeyTracker() : undefined);
+  const { codec } = target;
+  let number = 0;
+  const convert = (transaction: Transaction, { key, value }: KvPair): ValueOrPromise<StoredRow> => {
+    const handle = source.handleOf(key);
+    const values = map(decoder.decode(handle, value, zone), ++number);
+    if (codec.hasRowId && keepsRowIds)
+      return withPreservedRowId({ ids, from, target, zone }, transaction, { handle, values });
+    const rowId = codec.hasRowId && nextRowId !== undefined ? nextRowId() : number;
+    return chain<number | bigint, StoredRow>(rowId, (id) => ({ handle: codec.handle(values, id, zone), values }));
+  };
+  const batches = new BatchPipeline(storage, { writesNewKeys: isNew });
+  await batches.run(async () => {
+    for await (const page of pages)
+      await batches.write((transaction) => target.write(transaction, page, (record) => convert(transaction, record)));
   });
+  await loadIndexes({ storage, evaluation }, to, deferred);
+  return number;
+}
+
+/** Reads the first records of a range, as many as are copied in one batch. Only an empty page means the end. */
+export async function readCopyPage(reader: Reader, range: KeyRange): Promise<readonly KvPair[]> {
+  const page = await firstPage(reader.scan(range, { limit: COPY_PAGE_ROWS }), COPY_PAGE_ROWS);
+  let bytes = 0;
+  const count = page.findIndex(({ value }, i) => {
+    bytes += value.length;
+    return i > 0 && bytes > COPY_PAGE_BYTES;
+  });
+  return count < 0 ? page : page.slice(0, count);
 }
 
 /** A copy between two tables with hidden row ids. */
 interface RowIdCopyOptions {
   readonly ids: Catalog['ids'];
   readonly from: TableInfo;
-  readonly to: TableCodec;
+  readonly target: ShadowRowWriter;
   readonly zone: TimeZone;
 }
 
 /**
- * Returns the handle of a row's copy. After EXCHANGE PARTITION, rows of different partitions can have the same row id.
+ * Returns a row with the handle of its copy. After EXCHANGE PARTITION, rows of different partitions can have the same row id.
  * If two of them meet in one key range, the second gets a new id.
  */
-export async function preservedRowHandle(
-  { ids, from, to, zone }: RowIdCopyOptions,
+export function withPreservedRowId(
+  { ids, from, target, zone }: RowIdCopyOptions,
   transaction: Transaction,
-  { handle, values }: StoredRow,
-): Promise<Handle> {
-  let copied = to.handle(values, decodeIntHandle(handle), zone);
-  while (from.partitioning !== undefined && (await valueAt(transaction, to.recordKey(copied))) !== undefined)
-    copied = to.handle(values, await ids.nextRowId(from), zone);
-  return copied;
-}
-
-/** Like `copyTable`, in the order of `keys`. Hidden row ids are assigned in that order. */
-export async function copyRowsInKeyOrder(
-  { catalog: { storage }, statement }: DdlContext,
-  { from, to, map }: TableCopy,
-  keys: AsyncIterable<readonly Key[]>,
-): Promise<number> {
-  const zone = statement.evaluation.timeZone;
-  const source = tableCodec(from);
-  const target = new TableWriter(to);
-  const decoder = source.rowDecoder();
-  let number = 0;
-  for await (const page of keys) {
-    await inCopyTransaction(storage, 'pessimistic', async (transaction) => {
-      for (const { key, value } of await readRecordsByKey(transaction, page)) {
-        const values = map(decoder.decode(source.handleOf(key), value, zone), ++number);
-        const handle = target.codec.handle(values, BigInt(number), zone);
-        await target.putShadowRow(transaction, { handle, values }, zone, () => yieldOrInterrupt(statement.evaluation));
-      }
-    });
-  }
-  return number;
-}
-
-/** Commits `edit`. Unlike `inTransaction`, it is not repeated after a conflict. */
-export async function inCopyTransaction(
-  storage: Storage,
-  mode: 'optimistic' | 'pessimistic',
-  edit: (transaction: Transaction) => Promise<void>,
-): Promise<void> {
-  const transaction = storage.begin(await storage.currentTs(), { mode, maxMemoryBytes: TRANSACTION_BYTES });
-  try {
-    await edit(transaction);
-    await transaction.commit();
-  } catch (error) {
-    await transaction.rollback();
-    throw error;
-  }
+  { handle: old, values }: StoredRow,
+): ValueOrPromise<StoredRow> {
+  const place = (rowId: number | bigint): ValueOrPromise<StoredRow> => {
+    const handle = target.codec.handle(values, rowId, zone);
+    const isTaken = from.partitioning !== undefined && target.hasRecord(transaction, target.codec.recordKey(handle));
+    return chain(isTaken, (taken) => (taken ? chain(ids.nextRowId(from), place) : { handle, values }));
+  };
+  return place(decodeIntHandle(old));
 }
 
 /** Returns the records in the order of `keys`. */
-async function readRecordsByKey(transaction: Transaction, keys: readonly Key[]): Promise<readonly KvPair[]> {
-  const found = await transaction.batchGet(keys);
+async function readRecordsByKey(reader: Reader, keys: readonly Key[]): Promise<readonly KvPair[]> {
+  const found = await reader.batchGet(keys);
   return keys.map((key) => {
     const value = found.get(key);
     if (value === undefined) throw sqlErrors.unknownError('an index has an entry without a row; run CHECK TABLE');

@@ -72,6 +72,8 @@ const MAX_ROW_TRANSACTION_BYTES = 1 << 20;
 export interface IndexLoad {
   readonly storage: Storage;
   readonly evaluation: EvaluationContext;
+  /** The partitions whose rows are read. The default is all. */
+  readonly partitionIds?: readonly TableId[];
   /** Reports progress. If `position` is given, the rows below that key are in all indexes, and a later load may start there. */
   reached?(rows: number, position?: Key): Promise<void> | undefined;
   /** Called when the rows of a table or partition do not fit into one window. */
@@ -85,9 +87,10 @@ export async function loadIndexes(
   indexes: readonly IndexInfo[],
   from?: Key,
 ): Promise<number> {
+  if (indexes.length === 0) return 0;
   let rows = 0;
   const reached: IndexLoad['reached'] = (inRange, position) => load.reached?.(rows + inRange, position);
-  for (const [at, range] of recordRangesFrom(physicalIds(table), from).entries()) {
+  for (const [at, range] of recordRangesFrom(load.partitionIds ?? physicalIds(table), from).entries()) {
     load.evaluation.checkInterrupted();
     if (at > 0) await reached(0, range.start);
     rows += await loadRange({ ...load, reached }, table, indexes, range);

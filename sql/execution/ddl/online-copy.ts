@@ -3,6 +3,7 @@
 import { defined, type TableId, type ValueOrPromise } from '../../../base/index.ts';
 import { keyRangeTableIds, stableTableId, type TableInfo, tableRange } from '../../../engine/index.ts';
 import { largerId } from '../../coordination/ids/id-series.ts';
+import { capabilitiesOf } from '../../metadata/storage-capabilities.ts';
 import type { Catalog, SchemaEdit } from '../../schema/catalog/catalog.ts';
 import type { JobWork } from '../../schema/catalog/ddl-job.ts';
 import { withNewPhysicalIds } from '../../schema/partition/new-ranges.ts';
@@ -53,48 +54,63 @@ export function shadowTable(before: TableInfo, draft: TableInfo, nextId: () => n
   };
 }
 
-/** Allocates the key ranges for a new copy. */
-function allocateCopyRanges(context: DdlContext, { before, draft, shadow }: CopyPlan): Promise<JobWork> {
-  return context.catalog.changeSchema((schema) => {
-    const ids: TableId[] = [];
-    const after = shadow(() => {
-      const id = schema.reserveId() as TableId;
-      ids.push(id);
-      return id;
-    });
-    const [copyId, ...partitionIds] = ids;
-    const notesId = schema.reserveId() as TableId;
-    const handlesId = preservesRowKeys(before, after) ? undefined : (schema.reserveId() as TableId);
-    return {
-      ...newJobWork('copy', before),
-      draft,
-      copyId,
-      partitionIds,
-      notesId,
-      handlesId,
-    };
+/**
+ * Allocates the key ranges for a copy. `interrupted` is an ingested copy that this one replaces. Its change log is kept,
+ * and the rows are now written in transactions, so that further interruptions lose no work.
+ */
+function allocateCopyRanges(context: DdlContext, schema: SchemaEdit, plan: CopyPlan, interrupted?: JobWork): JobWork {
+  const { before, draft, shadow } = plan;
+  const { features, storage } = context.catalog;
+  const ids: TableId[] = [];
+  const after = shadow(() => {
+    const id = schema.reserveId() as TableId;
+    ids.push(id);
+    return id;
   });
+  const [copyId, ...partitionIds] = ids;
+  const notesId = interrupted?.notesId ?? (schema.reserveId() as TableId);
+  const isKnownToAll = features.has('ingested-copies');
+  const needsMap = !preservesRowKeys(before, after) || (!isKnownToAll && after.partitioning !== undefined);
+  const handlesId = needsMap ? (schema.reserveId() as TableId) : undefined;
+  const isIngested = interrupted === undefined && isKnownToAll && capabilitiesOf(storage).ingests;
+  return { ...newJobWork('copy', before), draft, copyId, partitionIds, notesId, handlesId, isIngested };
+}
+
+function shadowOf(plan: CopyPlan, { copyId, partitionIds = [] }: JobWork): TableInfo {
+  const ids = [copyId, ...partitionIds];
+  return plan.shadow(() => defined(ids.shift(), 'a copy job has an id for each new key range'));
 }
 
 /** Prepares a new copy, or the one that the statement's job has already begun. */
 export async function prepareOnlineCopy(context: DdlContext, plan: CopyPlan): Promise<OnlineChange> {
-  const { catalog } = context;
-  const underWay = context.job?.job?.work;
-  const work = underWay ?? (await allocateCopyRanges(context, plan));
+  const { catalog, job } = context;
+  const underWay = job?.job?.work;
+  let work = underWay ?? (await catalog.changeSchema((schema) => allocateCopyRanges(context, schema, plan)));
   const { before, replace } = plan;
-  const { copyId, partitionIds = [], notesId, handlesId } = work;
-  if (copyId === undefined || notesId === undefined) throw new Error('table copy job has no key ranges');
+  const notesId = defined(work.notesId, 'a copy job has a change log');
   const noted: TableInfo = { ...before, notesId };
-  const ids = [copyId, ...partitionIds];
-  const after = plan.shadow(() => defined(ids.shift(), 'a copy job has an id for each new key range'));
+  let after = shadowOf(plan, work);
   const hasNewId = after.id !== before.id;
   let copier: TableCopier | undefined;
   return {
     work,
     during: () => noted,
-    fill: async (report) => {
-      copier = new TableCopier(context, plan, { from: noted, to: after, notesId, handlesId });
-      if (underWay !== undefined) await copier.resumeAt(underWay.position);
+    fill: async (report, steps) => {
+      // An ingested page may be incomplete, and a request of the previous owner may still arrive.
+      if (underWay?.isIngested === true) {
+        await steps.define((schema) => {
+          for (const id of [underWay.copyId, underWay.handlesId, ...(underWay.partitionIds ?? [])])
+            if (id !== undefined) schema.discardRange(tableRange(id));
+          work = allocateCopyRanges(context, schema, plan, underWay);
+          job?.setProgress({ work, rowCount: 0 });
+          return noted;
+        });
+        after = shadowOf(plan, work);
+      }
+      const { handlesId, isIngested = false } = work;
+      const isResumed = work === underWay;
+      copier = new TableCopier(context, plan, { from: noted, to: after, notesId, handlesId, isIngested, isResumed });
+      if (isResumed) await copier.resumeAt(work.position);
       await copier.copy((position, rowCount) => report({ rowCount, work: { ...work, position } }));
       for (let round = 0; round < MAX_CATCH_UP_ROUNDS && (await copier.catchUp()) > CATCH_UP_THRESHOLD;) round++;
       return copier.rows;
@@ -108,7 +124,7 @@ export async function prepareOnlineCopy(context: DdlContext, plan: CopyPlan): Pr
           await replace(schema, noted, after);
           if (hasNewId) await carryOverIdCounters(catalog, schema, { before, after }, copier?.lastRowId ?? 0n);
           const kept = new Set(keyRangeTableIds(after));
-          for (const id of [...keyRangeTableIds(before), notesId, handlesId])
+          for (const id of [...keyRangeTableIds(before), notesId, work.handlesId])
             if (id !== undefined && !kept.has(id)) schema.discardRange(tableRange(id));
         });
       });

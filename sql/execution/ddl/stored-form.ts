@@ -1,6 +1,13 @@
 /** Decides whether an ALTER TABLE changes only metadata or must rewrite every row. */
 
-import type { ColumnInfo, FieldType, IndexColumn, IndexInfo, TableInfo } from '../../../engine/index.ts';
+import {
+  type ColumnInfo,
+  type FieldType,
+  type IndexColumn,
+  type IndexInfo,
+  isStoredInHandle,
+  type TableInfo,
+} from '../../../engine/index.ts';
 import { findById } from '../../schema/find-named.ts';
 import { partitionFunction } from '../../schema/partition/partition-function.ts';
 import { sameStoredFormat } from '../../schema/table/stored-type.ts';
@@ -46,10 +53,15 @@ export function isSameType(old: FieldType, next: FieldType | undefined): boolean
   return old.name === next?.name && old.length === next.length && old.collation === next.collation;
 }
 
-/** Returns whether rows have the same handles in both tables. */
+/**
+ * Returns whether the handle of a row's copy follows from the row's handle. It is then the same, apart from the id of the
+ * partition that the key's values select.
+ */
 export function preservesRowKeys(before: TableInfo, after: TableInfo): boolean {
-  // A handle contains the id of its partition.
-  if (before.partitioning !== undefined || after.partitioning !== undefined) return false;
+  // After EXCHANGE PARTITION, rows of two partitions can have the same key.
+  if (before.partitioning !== undefined) return false;
+  const deciding = after.partitioning === undefined ? [] : partitionFunction(after).offsets;
+  if (!deciding.every((offset) => isStoredInHandle(after, after.columns[offset] as ColumnInfo))) return false;
   if (before.pkIsHandle !== after.pkIsHandle || before.isCommonHandle !== after.isCommonHandle) return false;
   if (!before.pkIsHandle && !before.isCommonHandle) return true;
   const [oldKey, nextKey] = [before, after].map(({ indexes }) => indexes.find(({ primary }) => primary));
@@ -59,6 +71,8 @@ export function preservesRowKeys(before: TableInfo, after: TableInfo): boolean {
   return old.every(({ columnOffset, prefixLength }, i) => {
     const other = next[i] as IndexColumn;
     const [from, to] = [before.columns[columnOffset] as ColumnInfo, after.columns[other.columnOffset] as ColumnInfo];
+    // A generated column may be computed anew.
+    if (to.generated !== undefined) return false;
     return from.id === to.id && prefixLength === other.prefixLength && sameStoredFormat(from.type, to.type);
   });
 }

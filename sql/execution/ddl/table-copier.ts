@@ -7,11 +7,15 @@
  * reads the log at some timestamp, deletes the logged rows that it has already copied, and reinserts them as of that
  * timestamp. The copy then equals the table at that timestamp, so a duplicate key in the copy is a real duplicate.
  *
+ * An ingested copy writes its pages without locks or commits, and builds its non-unique indexes afterwards as sorted data.
+ * It cannot be resumed. Otherwise each page is a transaction, and another gateway can continue at the reported position.
+ *
  * The copy may share partitions with the original. Their rows stay where they are, and only get entries in the copy's
  * global indexes. For such a row, the map of handles holds the indexed values, from which the entries can be deleted.
  */
 
 import {
+  chain,
   defined,
   type Key,
   type KeyRange,
@@ -21,7 +25,7 @@ import {
   MIN_KEY,
   nextKey,
   type TableId,
-  type Ts,
+  type ValueOrPromise,
 } from '../../../base/index.ts';
 import {
   type Datum,
@@ -29,8 +33,9 @@ import {
   deriveEvaluation,
   type EvaluationContext,
   type Handle,
-  handleOfRecordKey,
+  type IndexInfo,
   isGlobalIndex,
+  nullRow,
   physicalIds,
   recordKey,
   recordRange,
@@ -41,23 +46,27 @@ import {
   tableIdOfKey,
   yieldOrInterrupt,
 } from '../../../engine/index.ts';
-import type { Snapshot, Transaction } from '../../../tikv-lite/index.ts';
-import { firstPage, firstPair, pagesOf } from '../../metadata/range-scans.ts';
+import type { Snapshot, Storage, Transaction } from '../../../tikv-lite/index.ts';
+import { firstPair, pagesOf } from '../../metadata/range-scans.ts';
 import type { Catalog } from '../../schema/catalog/catalog.ts';
+import { partitionFunction } from '../../schema/partition/partition-function.ts';
+import { encodePartitionId, partitionIdInKey } from '../../schema/partition/partition-keys.ts';
+import { MaxKeyTracker } from '../../schema/table/ascending-keys.ts';
+import { BatchPipeline } from '../../schema/table/batch-pipeline.ts';
 import { GlobalIndexEntries } from '../../schema/table/global-entries.ts';
+import { ShadowRowWriter } from '../../schema/table/shadow-rows.ts';
 import type { StoredRow } from '../../schema/table/stored-row.ts';
 import { rowHandleFromLogKey, type TableCodec, tableCodec } from '../../schema/table/table-codec.ts';
 import { recordRangesFrom } from '../../schema/table/table-scan.ts';
-import { TableWriter } from '../../schema/table/table-writer.ts';
-import { inCopyTransaction, preservedRowHandle, type RowMapping, TRANSACTION_BYTES } from './backfill.ts';
+import { type RowMapping, readCopyPage, withPreservedRowId } from './backfill.ts';
 import type { DdlContext } from './ddl-context.ts';
+import { deferIndexes } from './deferred-indexes.ts';
+import { loadIndexes } from './index-load.ts';
 import { asInsertEvaluation } from './row-mapping.ts';
 
 const PAGE_ROWS = 512;
-const PAGE_BYTES = 8 << 20;
-const MAX_OPEN_TRANSACTIONS = 3;
-/** After this many pages, the copier waits for all commits and reports its position. */
-const PAGES_PER_CHECKPOINT = 16;
+/** After this many pages, the copier reports its progress. */
+const PAGES_PER_CHECKPOINT = 8;
 const DUPLICATE_ENTRY_ERRNO = sqlErrors.dupEntry('', '').errno;
 
 export interface CopiedRows {
@@ -72,8 +81,11 @@ export interface CopyOptions {
   readonly to: TableInfo;
   /** The id of the change log. */
   readonly notesId: TableId;
-  /** The id of the map from old to new row handles. Undefined if the handles do not change. */
+  /** The id of the map from old to new row handles. Undefined if the new handles follow from the old. */
   readonly handlesId: TableId | undefined;
+  readonly isIngested: boolean;
+  /** An earlier copier may have written rows, even beyond its last reported position. */
+  readonly isResumed: boolean;
 }
 
 export class TableCopier {
@@ -83,21 +95,20 @@ export class TableCopier {
   /** Converts a row. `number` is the row number on the first copy, and undefined on later ones. */
   readonly #mapRow: (row: readonly Datum[], number: number | undefined) => Datum[];
   readonly #source: TableCodec;
-  readonly #target: TableWriter;
+  readonly #ascendingKeys: MaxKeyTracker | undefined;
+  /** It leaves out the deferred indexes until they are built. */
+  #target: ShadowRowWriter;
+  readonly #deferredIndexes: readonly IndexInfo[];
   readonly #globalIndexEntries: GlobalIndexEntries;
   /** The key ranges of the source that are read, and those in which the copy has its rows. */
   readonly #sourcePhysicalTableIds: ReadonlySet<TableId>;
   readonly #targetPhysicalTableIds: ReadonlySet<TableId>;
-  /** The commits in flight. */
-  readonly #pendingCommits = new Map<Transaction, Promise<void>>();
-  #failure: { readonly error: unknown } | undefined;
+  readonly #pages: BatchPipeline;
   /** Rows below this key have been copied. Undefined means all rows. */
   #nextKeyToCopy: Key | undefined = MIN_KEY;
   rows = 0;
   /** The hidden row id after which new ones are assigned. */
   lastRowId = 0n;
-  /** If true, an earlier copier may have copied rows beyond its last reported position. */
-  #isResumed = false;
 
   constructor({ catalog, statement }: DdlContext, { mapping, dropped = [] }: CopiedRows, options: CopyOptions) {
     const { from, to } = options;
@@ -109,22 +120,29 @@ export class TableCopier {
     this.#mapRow = (row, number) => (number === undefined ? silent(row, 1) : map(row, number));
     this.#options = options;
     this.#source = tableCodec(from);
-    this.#target = new TableWriter(to);
+    const { table, deferred } = options.isIngested ? deferIndexes(to) : { table: to, deferred: [] };
+    this.#deferredIndexes = deferred;
+    this.#ascendingKeys = options.isResumed ? undefined : new MaxKeyTracker();
+    this.#target = this.#writerOf(table);
+    this.#pages = new BatchPipeline(catalog.storage, { writesNewKeys: options.isIngested });
     this.#globalIndexEntries = new GlobalIndexEntries(to);
     this.#targetPhysicalTableIds = new Set(physicalIds(to));
     const skipped = new Set([...dropped, ...(to.indexes.some(isGlobalIndex) ? [] : this.#targetPhysicalTableIds)]);
     this.#sourcePhysicalTableIds = new Set(physicalIds(from).filter((id) => !skipped.has(id)));
   }
 
+  #writerOf(table: TableInfo): ShadowRowWriter {
+    return new ShadowRowWriter(this.#catalog.storage, this.#evaluation, table, this.#ascendingKeys);
+  }
+
   /** Continues the work of an earlier copier from the last position that it reported, if any. */
   async resumeAt(position = ''): Promise<void> {
-    this.#isResumed = true;
     this.#nextKeyToCopy = keyFromHex(position);
-    const { codec, table } = this.#target;
+    const { codec } = this.#target;
     // Row ids that are kept may have shard bits, and their counter is carried over.
     if (this.#source.hasRowId || !codec.hasRowId) return;
     const snapshot = this.#catalog.storage.snapshot(await this.#catalog.storage.currentTs());
-    for (const range of recordRanges(table)) {
+    for (const range of recordRanges(codec.table)) {
       const last = await firstPair(snapshot, range, true);
       const rowId = last === undefined ? 0n : BigInt(decodeIntHandle(codec.handleOf(last.key)));
       if (rowId > this.lastRowId) this.lastRowId = rowId;
@@ -132,41 +150,47 @@ export class TableCopier {
   }
 
   /**
-   * Copies the remaining rows. `reached` receives positions from which a later copier can resume. Throws if a row does
-   * not fit, including 1062 for a duplicate.
+   * Copies the remaining rows. `reached` receives the progress, with a position if a later copier can resume there. Throws
+   * if a row does not fit, including 1062 for a duplicate.
    */
-  async copy(reached: (position: string, rows: number) => Promise<void>): Promise<void> {
+  async copy(reached: (position: string | undefined, rows: number) => Promise<void>): Promise<void> {
+    const { from, to, isIngested } = this.#options;
     let pages = 0;
-    try {
+    await this.#pages.run(async () => {
       for (const { start, end } of recordRangesFrom([...this.#sourcePhysicalTableIds], this.#nextKeyToCopy)) {
         this.#nextKeyToCopy = start;
         while (await this.#copyPage({ start: this.#nextKeyToCopy, end })) {
           await yieldOrInterrupt(this.#evaluation);
           if (++pages % PAGES_PER_CHECKPOINT !== 0) continue;
-          await this.#awaitCommits();
-          await reached(keyToHex(this.#nextKeyToCopy), this.rows);
+          if (!isIngested) await this.#pages.flush();
+          await reached(isIngested ? undefined : keyToHex(this.#nextKeyToCopy), this.rows);
         }
       }
-      this.#nextKeyToCopy = undefined;
-    } finally {
-      await Promise.all(this.#pendingCommits.values());
-    }
-    await this.#awaitCommits();
+    });
+    this.#nextKeyToCopy = undefined;
+    const shared = new Set(physicalIds(from));
+    const load = {
+      storage: this.#catalog.storage,
+      evaluation: this.#evaluation,
+      partitionIds: physicalIds(to).filter((id) => !shared.has(id)),
+      reached: () => reached(undefined, this.rows),
+    };
+    await loadIndexes(load, to, this.#deferredIndexes);
+    this.#target = this.#writerOf(to);
   }
 
   /** Returns false if the range has no rows. */
   async #copyPage(range: KeyRange): Promise<boolean> {
-    // Collected before the timestamp is taken, because a commit in between would not be visible at it.
-    const behind = [...this.#pendingCommits.keys()];
-    const ts = await this.#catalog.storage.currentTs();
-    const scanner = this.#catalog.storage.snapshot(ts).scan(range, { limit: PAGE_ROWS });
-    const page = limitPageBytes(await firstPage(scanner, PAGE_ROWS));
+    const { storage } = this.#catalog;
+    const page = await readCopyPage(storage.snapshot(await storage.currentTs()), range);
     const last = page.at(-1);
     if (last === undefined) return false;
-    const isCopied = !this.#isResumed && (await this.#appendPage(ts, behind, page));
+    const isCopied = !this.#options.isResumed && (await this.#appendPage(page));
     this.#nextKeyToCopy = nextKey(last.key);
     if (!isCopied) {
-      await this.#awaitCommits();
+      await this.#pages.flush();
+      // Catching up deletes keys that later pages may write again, and an ingested version would be older than that.
+      this.#pages.writesNewKeys = false;
       await this.catchUp(page.map(({ key }) => this.#source.handleOf(key)));
     }
     this.rows += page.length;
@@ -177,43 +201,43 @@ export class TableCopier {
    * Writes rows that are not in the copy yet. Returns false on a duplicate key, which may belong to a row that has
    * changed since it was copied.
    */
-  async #appendPage(ts: Ts, behind: readonly Transaction[], page: readonly KvPair[]): Promise<boolean> {
-    const transaction = this.#catalog.storage.begin(ts, {
-      mode: 'optimistic',
-      maxMemoryBytes: TRANSACTION_BYTES,
-      behind,
-    });
+  async #appendPage(page: readonly KvPair[]): Promise<boolean> {
     try {
-      await this.#writeRows(transaction, page, this.rows + 1);
+      await this.#pages.write((transaction) => this.#writeRows(transaction, page, this.rows + 1));
+      return true;
     } catch (error) {
-      await transaction.rollback();
       if (error instanceof SqlError && error.errno === DUPLICATE_ENTRY_ERRNO) return false;
       throw error;
     }
-    const committed = Promise.resolve(transaction.commit()).then(
-      () => void this.#pendingCommits.delete(transaction),
-      (error: unknown) => {
-        this.#failure ??= { error };
-        this.#pendingCommits.delete(transaction);
-      },
-    );
-    this.#pendingCommits.set(transaction, committed);
-    while (this.#pendingCommits.size > MAX_OPEN_TRANSACTIONS) await this.#pendingCommits.values().next().value;
-    return true;
   }
 
   /** `firstNumber` is the row number of the first record on the first copy, and undefined on later ones. */
   async #writeRows(transaction: Transaction, records: readonly KvPair[], firstNumber?: number): Promise<void> {
     const shared: StoredRow[] = [];
-    for (const [at, { key, value }] of records.entries()) {
+    const decoder = this.#source.rowDecoder();
+    const zone = this.#evaluation.timeZone;
+    await this.#target.write(transaction, records, ({ key, value }, at) => {
       const handle = this.#source.handleOf(key);
-      if (this.#isPartitionSharedWithTarget(handle)) shared.push(this.#globalIndexEntries.decode(handle, value));
-      else await this.#writeRow(transaction, handle, value, firstNumber === undefined ? undefined : firstNumber + at);
-    }
+      if (this.#isPartitionSharedWithTarget(handle)) {
+        shared.push(this.#globalIndexEntries.decode(handle, value));
+        return undefined;
+      }
+      const number = firstNumber === undefined ? undefined : firstNumber + at;
+      return this.#placeRow(transaction, handle, this.#mapRow(decoder.decode(handle, value, zone), number));
+    });
     if (shared.length === 0) return;
     await this.#globalIndexEntries.add(transaction, shared);
-    const handlesId = defined(this.#options.handlesId, 'a copy of a partitioned table has a map of handles');
-    for (const row of shared) transaction.put(recordKey(handlesId, row.handle), this.#globalIndexEntries.encode(row));
+    for (const row of shared) transaction.put(this.#mapKey(row.handle), this.#globalIndexEntries.encode(row));
+  }
+
+  /**
+   * Returns a row's key in the map of handles. An ingested map is in the order in which the rows are read, so it only grows
+   * at its end. Any other may be resumed by an earlier release.
+   */
+  #mapKey(handle: Handle): Key {
+    const { handlesId, isIngested } = this.#options;
+    const id = defined(handlesId, 'the copy has a map of handles');
+    return recordKey(id, isIngested ? partitionIdInKey(this.#source.recordKey(handle)) + handle : handle);
   }
 
   #isPartitionSharedWithTarget(handle: Handle): boolean {
@@ -225,25 +249,40 @@ export class TableCopier {
     return partitioning === undefined ? id : (tableIdOfKey(this.#source.recordKey(handle)) as TableId);
   }
 
-  async #writeRow(transaction: Transaction, handle: Handle, value: Uint8Array, number?: number): Promise<void> {
+  /** Gives the converted row at `handle` its handle in the copy, and records that in the map of handles. */
+  #placeRow(transaction: Transaction, handle: Handle, values: readonly Datum[]): ValueOrPromise<StoredRow> {
     const { from, handlesId } = this.#options;
-    const { ids } = this.#catalog;
+    const target = this.#target;
     const zone = this.#evaluation.timeZone;
-    const values = this.#mapRow(this.#source.rowDecoder().decode(handle, value, zone), number);
-    const keepsRowId = this.#source.hasRowId && this.#target.codec.hasRowId;
-    if (!keepsRowId && this.#target.codec.hasRowId) this.lastRowId++;
-    const copied = keepsRowId
-      ? await preservedRowHandle({ ids, from, to: this.#target.codec, zone }, transaction, { handle, values })
-      : this.#target.codec.handle(values, this.lastRowId, zone);
-    await this.#target.putShadowRow(transaction, { handle: copied, values }, zone, () =>
-      yieldOrInterrupt(this.#evaluation),
-    );
-    if (handlesId !== undefined) transaction.put(recordKey(handlesId, handle), Buffer.from(copied, 'latin1'));
+    const keepsRowId = this.#source.hasRowId && target.codec.hasRowId;
+    if (!keepsRowId && target.codec.hasRowId) this.lastRowId++;
+    const placed = keepsRowId
+      ? withPreservedRowId({ ids: this.#catalog.ids, from, target, zone }, transaction, { handle, values })
+      : { handle: target.codec.handle(values, this.lastRowId, zone), values };
+    if (handlesId === undefined) return placed;
+    return chain(placed, (row) => {
+      transaction.put(this.#mapKey(handle), Buffer.from(row.handle, 'latin1'));
+      return row;
+    });
   }
 
-  async #awaitCommits(): Promise<void> {
-    await Promise.all(this.#pendingCommits.values());
-    if (this.#failure !== undefined) throw this.#failure.error;
+  /** Returns the handles that rows have in a copy without a map of handles. A row that fits no partition has none. */
+  #derivedHandles(handles: readonly Handle[]): Handle[] {
+    const { to } = this.#options;
+    if (to.partitioning === undefined) return [...handles];
+    const zone = this.#evaluation.timeZone;
+    const place = partitionFunction(to);
+    const ids = physicalIds(to);
+    const { codec } = this.#target;
+    const values = nullRow(to.columns.length);
+    // The columns that select the partition are read from the handle.
+    const emptyRecord = codec.encodeRow(values, zone);
+    const decoder = codec.decoder(place.offsets);
+    return handles.flatMap((handle) => {
+      for (const [at, value] of decoder.decode(handle, emptyRecord, zone).entries()) values[place.offsets[at]!] = value;
+      const id = ids[place.leafOf(values, zone)];
+      return id === undefined ? [] : [handle + encodePartitionId(id)];
+    });
   }
 
   /**
@@ -282,7 +321,7 @@ export class TableCopier {
         const handle = rowHandleFromLogKey(this.#options.notesId, key);
         const isBelow = this.#nextKeyToCopy === undefined || this.#source.recordKey(handle) < this.#nextKeyToCopy;
         const isCopied =
-          (isBelow || this.#isResumed) && this.#sourcePhysicalTableIds.has(this.#physicalTableIdOf(handle));
+          (isBelow || this.#options.isResumed) && this.#sourcePhysicalTableIds.has(this.#physicalTableIdOf(handle));
         if (isCopied && handle !== last) handles.push(handle);
         last = handle;
       }
@@ -295,12 +334,14 @@ export class TableCopier {
     const { handlesId } = this.#options;
     const zone = this.#evaluation.timeZone;
     const { codec } = this.#target;
-    await inCopyTransaction(this.#catalog.storage, 'optimistic', async (transaction) => {
-      const copied = handlesId === undefined ? [...handles] : [];
+    await inCopyTransaction(this.#catalog.storage, async (transaction) => {
+      const copied = handlesId === undefined ? this.#derivedHandles(handles) : [];
       if (handlesId !== undefined) {
-        const found = await transaction.batchGet(handles.map((handle) => recordKey(handlesId, handle)));
-        for (const [key, value] of found) {
-          const handle = handleOfRecordKey(key);
+        const found = await transaction.batchGet(handles.map((handle) => this.#mapKey(handle)));
+        for (const handle of handles) {
+          const key = this.#mapKey(handle);
+          const value = found.get(key);
+          if (value === undefined) continue;
           if (this.#isPartitionSharedWithTarget(handle))
             this.#globalIndexEntries.remove(transaction, this.#globalIndexEntries.decode(handle, value));
           else copied.push(Buffer.from(value).toString('latin1'));
@@ -311,9 +352,7 @@ export class TableCopier {
       for (const [key, value] of rows) {
         const handle = codec.handleOf(key);
         const values = codec.rowDecoder().decode(handle, value, zone);
-        await this.#target.deleteShadowRow(transaction, { handle, values }, zone, () =>
-          yieldOrInterrupt(this.#evaluation),
-        );
+        await this.#target.delete(transaction, { handle, values });
       }
     });
   }
@@ -321,7 +360,7 @@ export class TableCopier {
   /** Reinserts rows as of `snapshot`, and deletes the processed change log entries `keys`. */
   async #recopyRows(snapshot: Snapshot, handles: readonly Handle[], keys: readonly Key[]): Promise<void> {
     const rows = await snapshot.batchGet(handles.map((handle) => this.#source.recordKey(handle)));
-    await inCopyTransaction(this.#catalog.storage, 'optimistic', async (transaction) => {
+    await inCopyTransaction(this.#catalog.storage, async (transaction) => {
       const records = handles.flatMap((handle) => {
         const key = this.#source.recordKey(handle);
         const value = rows.get(key);
@@ -333,12 +372,8 @@ export class TableCopier {
   }
 }
 
-/** Returns as many rows as fit in one transaction, but at least one. */
-function limitPageBytes(page: readonly KvPair[]): readonly KvPair[] {
-  let bytes = 0;
-  const count = page.findIndex(({ value }, i) => {
-    bytes += value.length;
-    return i > 0 && bytes > PAGE_BYTES;
-  });
-  return count < 0 ? page : page.slice(0, count);
+/** Commits `edit`. Unlike `inTransaction`, it is not repeated after a conflict. */
+function inCopyTransaction(storage: Storage, edit: (transaction: Transaction) => Promise<void>): Promise<void> {
+  const batches = new BatchPipeline(storage, { writesNewKeys: false });
+  return batches.run(() => batches.write(edit));
 }

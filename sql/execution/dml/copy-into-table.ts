@@ -1,4 +1,8 @@
-/** The second half of CREATE TABLE … SELECT, which runs an INSERT … SELECT in its own transaction. */
+/**
+ * The second half of CREATE TABLE … SELECT, which runs an INSERT … SELECT apart from the session's transaction. The rows of a
+ * table that is still hidden are ingested in batches (`ingested-insert.ts`). One transaction writes those of a visible table,
+ * and those of a statement with IGNORE or REPLACE.
+ */
 
 import { runToCompletion } from '../../../base/index.ts';
 import type { TableInfo } from '../../../engine/index.ts';
@@ -10,9 +14,10 @@ import { bindInsert } from '../../planning/binder/bind-insert.ts';
 import type { Catalog } from '../../schema/catalog/catalog.ts';
 import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
 import { inTransaction } from '../../statement/in-transaction.ts';
-import type { StatementContext } from '../../statement/statement-context.ts';
-import { InsertPlan } from './insert.ts';
-import { type WrittenRow, writtenRows } from './written-rows.ts';
+import type { StatementContext, StatementOutcome } from '../../statement/statement-context.ts';
+import { IngestedInsert } from './ingested-insert.ts';
+import { type InsertBatches, InsertPlan } from './insert.ts';
+import { type WrittenRow, WrittenRows } from './written-rows.ts';
 
 const TRANSACTION_BYTES = 1 << 30;
 
@@ -45,9 +50,15 @@ export async function copyIntoTable(
   select: CreateTableSelect,
 ): Promise<number> {
   const { database, info, isHidden = false, tell } = table;
-  const stored = isHidden ? catalog.snapshot().withTable(database, info) : catalog.snapshot();
+  const written = tell && new WrittenRows(info);
+  const ingested =
+    isHidden && select.duplicates === undefined
+      ? new IngestedInsert(catalog, origin.context, info, written)
+      : undefined;
+  const stored = isHidden ? catalog.snapshot().withTable(database, ingested?.table ?? info) : catalog.snapshot();
   const environment: PlanEnvironment = { ...origin.environment, catalog: origin.view?.over(stored) ?? stored };
-  const plan = planInsert(buildInsertAst(table, columns, select, origin.view?.targetName), environment, catalog);
+  const insert = buildInsertAst(table, columns, select, origin.view?.targetName);
+  const plan = planInsert(insert, environment, catalog, ingested);
   if (plan.usage !== undefined) origin.context.usage.countPlan(plan.usage);
   // The binlog logs a hidden table's rows when the table is published, so their intermediate versions must be recorded
   // until then.
@@ -56,9 +67,11 @@ export async function copyIntoTable(
   const { storage } = origin.view ?? catalog;
   const transaction = storage.begin(ts, { mode: 'pessimistic', maxMemoryBytes: TRANSACTION_BYTES });
   try {
-    const outcome = await plan.execute(inTransaction(origin.context, transaction, ts, notes));
-    const rows = tell && writtenRows(transaction, info);
-    if (rows !== undefined) tell?.(rows);
+    const execute = async (): Promise<StatementOutcome> =>
+      plan.execute(inTransaction(origin.context, transaction, ts, notes));
+    const outcome = await (ingested?.run(execute) ?? execute());
+    if (ingested === undefined) written?.add(transaction);
+    if (written?.rows !== undefined) tell?.(written.rows);
     await transaction.commit();
     return outcome.kind === 'ok' ? outcome.result.affectedRows : 0;
   } catch (error) {
@@ -84,8 +97,13 @@ export async function copyWithStatement(
   return outcome.kind === 'ok' ? outcome.result.affectedRows : 0;
 }
 
-function planInsert(insert: ast.Insert, environment: PlanEnvironment, catalog: Catalog): InsertPlan {
-  return runToCompletion(InsertPlan.of(runToCompletion(bindInsert(insert, environment)), catalog));
+function planInsert(
+  insert: ast.Insert,
+  environment: PlanEnvironment,
+  catalog: Catalog,
+  batches?: InsertBatches,
+): InsertPlan {
+  return runToCompletion(InsertPlan.of(runToCompletion(bindInsert(insert, environment)), catalog, batches));
 }
 
 function buildInsertAst(

@@ -7,7 +7,8 @@ import type { ReturnedRows } from './returning.ts';
 
 /** Counters of one execution, as MySQL keeps them. */
 export class InsertRun {
-  readonly session: WriteSession;
+  /** It changes between batches if each has a transaction of its own. */
+  session: WriteSession;
   readonly ids: InsertIds;
   /** The number of rows so far, for messages. */
   records: number;

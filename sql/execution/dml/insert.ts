@@ -5,6 +5,7 @@ import { type Operator, SqlError, type SqlWarning, withIgnore } from '../../../e
 import { TransactionError } from '../../../tikv-lite/index.ts';
 import type { BoundInsert, InsertItem } from '../../planning/binder/bind-insert.ts';
 import type { Catalog } from '../../schema/catalog/catalog.ts';
+import type { MaxKeyTracker } from '../../schema/table/ascending-keys.ts';
 import { WriteSession } from '../../schema/table/write-session.ts';
 import type { StatementContext, StatementOutcome } from '../../statement/statement-context.ts';
 import type { PlanUsage } from '../../statement/usage.ts';
@@ -21,11 +22,19 @@ import { type InsertRowSource, RowInserter } from './row-inserter.ts';
 import { eachBatch, type Row, RowCoalescer, readsTable, rowsOf, withBufferedRows } from './source-rows.ts';
 import { okOutcome } from './write-outcome.ts';
 
+/** Lets INSERT … SELECT write a table that no other session can see in many transactions. It cannot handle duplicates. */
+export interface InsertBatches {
+  readonly ascendingKeys: MaxKeyTracker | undefined;
+  /** Returns the session for the next rows, which is `current` until that has written enough. */
+  sessionAfter(current: WriteSession): ValueOrPromise<WriteSession>;
+}
+
 export class InsertPlan {
   readonly usage: PlanUsage | undefined;
   readonly #boundInsert: BoundInsert;
   readonly #catalog: Catalog;
   readonly #inserter: RowInserter;
+  readonly #batches: InsertBatches | undefined;
   /** The VALUES rows that follow `plainRows`. */
   #rows: readonly (readonly AssignedValue[])[] = [];
   readonly #createSourceOperator: OperatorFactory | undefined;
@@ -38,17 +47,18 @@ export class InsertPlan {
   /** The statement has several rows, so its OK packet reports records, duplicates and warnings. */
   readonly #isBulk: boolean;
 
-  static *of(bound: BoundInsert, catalog: Catalog): Steps<InsertPlan> {
-    const plan = new InsertPlan(bound, catalog);
+  static *of(bound: BoundInsert, catalog: Catalog, batches?: InsertBatches): Steps<InsertPlan> {
+    const plan = new InsertPlan(bound, catalog, batches);
     plan.#rows = yield* mapInSteps(bound.rows, (row) => plan.#compileAssignedValues(row));
     return plan;
   }
 
-  private constructor(bound: BoundInsert, catalog: Catalog) {
+  private constructor(bound: BoundInsert, catalog: Catalog, batches: InsertBatches | undefined) {
     this.#boundInsert = bound;
     this.usage = planUsageOf(bound.source?.plan, bound.initial.initial);
     this.#catalog = catalog;
-    this.#inserter = new RowInserter(bound, catalog);
+    this.#inserter = new RowInserter(bound, catalog, batches?.ascendingKeys);
+    this.#batches = batches;
     this.#createSourceOperator = bound.source === undefined ? undefined : compilePlan(bound.source.plan);
     this.#selectedValueAssignments = this.#compileAssignedValues(bound.sourceItems);
     const initial = compileInitPlans(bound.initial.initial);
@@ -112,7 +122,11 @@ export class InsertPlan {
 
   #insertFrom(source: Operator, run: InsertRun): ValueOrPromise<void> {
     const { evaluation } = run.session;
-    const insert = (rows: readonly Row[]): ValueOrPromise<void> => this.#inserter.insert(run, this.#toRowFeed(rows));
+    const insert = (rows: readonly Row[]): ValueOrPromise<void> =>
+      chain(this.#batches?.sessionAfter(run.session) ?? run.session, (session) => {
+        run.session = session;
+        return this.#inserter.insert(run, this.#toRowFeed(rows));
+      });
     // A stored function may read the rows that the statement has inserted so far.
     if (this.#callsStoredPrograms) return eachBatch(source, evaluation, (batch) => insert(rowsOf(batch)));
     return this.#insertCoalesced(source, run, new RowCoalescer(insert));

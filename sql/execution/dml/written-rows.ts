@@ -1,5 +1,5 @@
 /**
- * Collects the rows that one transaction wrote to a new table, in write order. The binlog needs this because it would
+ * Collects the rows that a statement wrote to a new table, in write order. The binlog needs this because it would
  * otherwise log a new table's rows in key order.
  */
 
@@ -23,26 +23,42 @@ export interface WrittenRow {
 const MAX_WRITTEN_ROWS_BYTES = 16 << 20;
 const ROW_OVERHEAD_BYTES = 128;
 
-/** Returns undefined if key order equals write order, or if the rows are too large. */
-export function writtenRows(transaction: Transaction, table: TableInfo): readonly WrittenRow[] | undefined {
-  const rows: WrittenRow[] = [];
-  let bytes = 0;
-  let isByKey = true;
-  let last: StatementOrder = 0;
-  for (const [key, { value, order = 0 }] of transaction.writes?.(recordRange(table.id)) ?? []) {
-    isByKey &&= order > last && value !== null;
-    last = order;
-    bytes += ROW_OVERHEAD_BYTES + key.length + (value?.length ?? 0);
-    if (bytes > MAX_WRITTEN_ROWS_BYTES) return undefined;
-    rows.push({ order, key, value: value ?? undefined });
+export class WrittenRows {
+  readonly #table: TableInfo;
+  /** Undefined once the rows are too large. */
+  #rows: WrittenRow[] | undefined = [];
+  #bytes = 0;
+  #isByKey = true;
+
+  constructor(table: TableInfo) {
+    this.#table = table;
   }
-  for (const [key, { value }] of transaction.writes?.(binlogMetadataRangeOf(transaction.startTs)) ?? []) {
-    const note = value === null ? undefined : decodeBinlogMetadata(key, value);
-    if (note?.kind !== 'image') continue;
-    isByKey = false;
-    bytes += ROW_OVERHEAD_BYTES + note.key.length + (note.value?.length ?? 0);
-    if (bytes > MAX_WRITTEN_ROWS_BYTES) return undefined;
-    rows.push({ order: metadataPositionOfKey(key)?.order ?? 0, key: note.key, value: note.value });
+
+  /** Undefined if key order equals write order, or if the rows are too large. */
+  get rows(): readonly WrittenRow[] | undefined {
+    return this.#isByKey ? undefined : this.#rows;
   }
-  return isByKey ? undefined : rows;
+
+  /** Adds the writes of the next transaction. If there are several, each must only insert rows. */
+  add(transaction: Transaction): void {
+    if (this.#rows === undefined) return;
+    const earlierRows = this.#rows.length;
+    for (const [key, { value, order = 0 }] of transaction.writes?.(recordRange(this.#table.id)) ?? [])
+      if (!this.#add({ order: earlierRows + order, key, value: value ?? undefined })) return;
+    for (const [key, { value }] of transaction.writes?.(binlogMetadataRangeOf(transaction.startTs)) ?? []) {
+      const note = value === null ? undefined : decodeBinlogMetadata(key, value);
+      if (note?.kind !== 'image') continue;
+      this.#isByKey = false;
+      if (!this.#add({ order: metadataPositionOfKey(key)?.order ?? 0, key: note.key, value: note.value })) return;
+    }
+  }
+
+  /** Returns false if the rows have become too large. */
+  #add(row: WrittenRow): boolean {
+    const last = this.#rows?.at(-1);
+    this.#isByKey &&= row.value !== undefined && row.order > (last?.order ?? 0) && row.key > (last?.key ?? '');
+    this.#bytes += ROW_OVERHEAD_BYTES + row.key.length + (row.value?.length ?? 0);
+    if (this.#bytes > MAX_WRITTEN_ROWS_BYTES) this.#rows = undefined;
+    return this.#rows?.push(row) !== undefined;
+  }
 }

@@ -23,8 +23,10 @@ export interface JobWork {
   readonly notesId?: TableId | undefined;
   /** The ids of the copy's other new key ranges, which are those of partitions. */
   readonly partitionIds?: readonly TableId[] | undefined;
-  /** The id of the map from old to new row handles, if the handles change. */
+  /** The id of the map from old to new row handles, unless the new ones follow from the old. */
   readonly handlesId?: TableId | undefined;
+  /** The copy's pages of rows are not written atomically, so it cannot be continued in the same key ranges. */
+  readonly isIngested?: boolean | undefined;
   /** The format of the string keys that the job writes. A job in another one than the current is not resumed. */
   readonly keyFormat?: number | undefined;
 }

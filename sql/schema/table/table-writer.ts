@@ -311,27 +311,9 @@ export class TableWriter {
     return keys;
   }
 
-  /**
-   * Writes a row to a shadow table that no statement can see yet. Unique keys are checked but not locked. It is not a
-   * logged row change, so it has no order number. Throws error 1062.
-   */
-  async putShadowRow(transaction: Transaction, row: StoredRow, zone: TimeZone, yieldPoint: YieldPoint): Promise<void> {
-    const record = this.codec.recordKey(row.handle);
-    if (!this.codec.hasRowId && (await valueAt(transaction, record)) !== undefined) throw this.dupEntry(row, undefined);
-    transaction.put(record, this.codec.encodeRow(row.values, zone));
-    for (const index of this.codec.indexes) await this.addEntry(transaction, index, row, zone);
-    for (const entry of this.#arrayEntries(row, zone)) await this.#addEncoded(transaction, entry.index, row, entry);
-    if (this.codec.texts.length > 0)
-      await runInSlices(this.#writeFulltextEntries(transaction, undefined, row, zone), yieldPoint);
-  }
-
   /** Backfills an existing row's entry in a new index. Throws error 1062. */
-  addEntry(transaction: Transaction, index: IndexCodec, row: StoredRow, zone: TimeZone): Promise<void> {
-    return this.#addEncoded(transaction, index, row, index.encode(row.values, row.handle, zone));
-  }
-
-  async #addEncoded(transaction: Transaction, index: IndexCodec, row: StoredRow, entry: IndexEntry): Promise<void> {
-    const { key, value, distinct } = entry;
+  async addEntry(transaction: Transaction, index: IndexCodec, row: StoredRow, zone: TimeZone): Promise<void> {
+    const { key, value, distinct } = index.encode(row.values, row.handle, zone);
     const existing = distinct ? await valueAt(transaction, key) : undefined;
     if (existing !== undefined && index.decodeHandle(key, existing) !== row.handle) throw this.dupEntry(row, index);
     transaction.put(key, value);

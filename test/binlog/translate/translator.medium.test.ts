@@ -97,6 +97,23 @@ test('CREATE TABLE … SELECT is logged as one transaction, and not at all if it
   assert.deepEqual(eventLines(await server.log([statement])), []);
 });
 
+test('CREATE TABLE … SELECT logs rows in the order of its query, however many batches it writes', async () => {
+  const digits = '(VALUES ROW(0), ROW(1), ROW(2), ROW(3), ROW(4), ROW(5), ROW(6), ROW(7))';
+  const query = `SELECT a.n + 8 * b.n + 64 * c.n + 512 * d.n AS id FROM ${[...'abcd'].map((name) => `${digits} ${name} (n)`)}`;
+  const ids = Array.from({ length: 4096 }, (_, id) => id);
+  for (const [name, order, expected] of [
+    ['falling', 'id DESC', ids.toReversed()],
+    ['rotated', '(id + 2048) % 4096', ids.map((id) => (id + 2048) % 4096)],
+  ] as const) {
+    const events = await server.log([`CREATE TABLE ${name} (PRIMARY KEY (id)) ${query} ORDER BY ${order}`]);
+    const table = readTableMap(events.find(({ type }) => type === EVENT.tableMap)?.body ?? assert.fail());
+    const rows = events
+      .filter(({ type }) => type === EVENT.writeRows)
+      .flatMap(({ type, body }) => readRows(type, body, table).rows.map(({ after }) => after?.[0]));
+    assert.deepEqual(rows, expected);
+  }
+});
+
 test('the table id in TABLE_MAP changes with DDL, and does not depend on when the binlog started', async () => {
   const events = await server.log([
     'CREATE TABLE n (id INT PRIMARY KEY, v VARCHAR(300) DEFAULT "x")',

@@ -112,10 +112,11 @@ async function leaked(storage: MortalStorage): Promise<readonly string[]> {
 
 const BY_INDEX = 'SELECT COUNT(*), SUM(v) FROM d.t FORCE INDEX (by_v) WHERE v >= 0';
 
-for (const { change, query, ingests = false, killedAfter = [2, 6, 9] } of [
-  { change: 'ADD INDEX by_v (v)', query: BY_INDEX, killedAfter: [2, 4, 6] },
+for (const { change, query, ingests = false, killedAfter = [2, 4, 6] } of [
+  { change: 'ADD INDEX by_v (v)', query: BY_INDEX },
   { change: 'ADD KEY by_v (v)', query: BY_INDEX, ingests: true, killedAfter: [2, 3] },
   { change: 'MODIFY v VARCHAR(10)', query: 'SELECT COUNT(*), SUM(v) FROM d.t' },
+  { change: 'MODIFY v VARCHAR(10), ADD KEY by_v (v)', query: BY_INDEX, ingests: true },
   { change: 'DROP PRIMARY KEY, ADD PRIMARY KEY (v, id)', query: 'SELECT COUNT(*), SUM(v) FROM d.t WHERE v >= 0' },
 ]) {
   test(`ALTER TABLE on a large table resumes after the process died: ${change}`, async () => {
