@@ -51,6 +51,7 @@ import { runCh } from './tpcc/ch.ts';
 import { runTpcc } from './tpcc/main.ts';
 import { runTpch } from './tpch/main.ts';
 import { runVectors } from './vectors/main.ts';
+import { runWholeTables } from './whole-tables/main.ts';
 
 const benchmarks: Readonly<Record<string, (argv: readonly string[]) => Promise<number>>> = {
   apps: runApps,
@@ -77,6 +78,7 @@ const benchmarks: Readonly<Record<string, (argv: readonly string[]) => Promise<n
   introspection: runIntrospection,
   'later-reports': (argv) => runAnalytics(laterReports, argv),
   'large-writes': runLargeWrites,
+  'whole-tables': runWholeTables,
   load: runLoad,
   memory: runMemory,
   migrate: runMigrate,

@@ -12,39 +12,20 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import type { Connection, RowDataPacket } from 'mysql2/promise';
 import { ResourceStack } from '../../base/index.ts';
-import { untilReplicated } from '../../test/support/cluster-view.ts';
-import { startNodes } from '../../test/support/node-cluster.ts';
-import { startServer } from '../../test/support/server-process.ts';
-import { cpuMicros, peakMb } from '../oltp/cpu-time.ts';
-import { openPeer } from '../oltp/peer.ts';
+import { peakMb } from '../oltp/cpu-time.ts';
 import { connect, connectToEmpty } from '../oltp/side-by-side.ts';
-import type { Target } from '../oltp/sysbench.ts';
+import { Meter, openDeployment } from './deployments.ts';
 
 const DATABASE = 'large_writes';
 const WARM_UP_ROWS = 30_000;
 const ROWS_PER_INSERT = 1000;
 const WATCH_INTERVAL_MS = 200;
-const IDLE_SECONDS = 11;
-const environment = { SHOAL_LIMITS_MEMORY_BUDGET_MB: '2048' };
 
 const STATEMENTS: Readonly<Record<string, (table: string) => string>> = {
   'INSERT … SELECT': (table) => `INSERT INTO ${table}_copy SELECT * FROM ${table}`,
   UPDATE: (table) => `UPDATE ${table} SET state = 1`,
   DELETE: (table) => `DELETE FROM ${table} WHERE id > 10`,
 };
-
-/** Returns the processes of a deployment. Clients use the first. */
-async function open(name: string, peerUrl: string | undefined, opened: ResourceStack): Promise<readonly Target[]> {
-  if (name === 'mysql') return [opened.add(await openPeer(peerUrl, []), (it) => it.close())];
-  if (name === 'nodes') {
-    const cluster = opened.add(await startNodes(3, { environment }), (it) => it.stop());
-    await untilReplicated(cluster, 3);
-    return cluster.nodes.map(({ host, sqlPort, pid }) => ({ name, host, port: sqlPort, pid }));
-  }
-  if (name !== 'single') throw new Error('--servers takes mysql, single and nodes');
-  const { host, sqlPort, child } = opened.add(await startServer({ environment }), (it) => it.stop());
-  return [{ name, host, port: sqlPort, pid: child.pid }];
-}
 
 async function fill(connection: Connection, table: string, rows: number): Promise<void> {
   for (const name of [table, `${table}_copy`])
@@ -57,38 +38,6 @@ async function fill(connection: Connection, table: string, rows: number): Promis
       return [id, (id * 7919) % 100_003, 0, createHash('sha512').update(String(id)).digest('hex')];
     });
     await connection.query(`INSERT INTO ${table} VALUES ?`, [values]);
-  }
-}
-
-class Meter {
-  readonly #processes: readonly Target[];
-  #idleCores = 0;
-
-  constructor(processes: readonly Target[]) {
-    this.#processes = processes;
-  }
-
-  #cpuSeconds(): number {
-    return this.#processes.reduce((sum, { pid }) => sum + (cpuMicros(pid) ?? Number.NaN), 0) / 1e6;
-  }
-
-  /** Also measures the idle load. A short spike, such as a garbage collection, does not prolong the wait. */
-  async untilIdle(): Promise<void> {
-    let idle: number[] = [];
-    while (idle.length < IDLE_SECONDS) {
-      const before = this.#cpuSeconds();
-      await delay(1000);
-      const cores = this.#cpuSeconds() - before;
-      idle = cores > 0.3 + 0.05 * this.#processes.length ? [] : [...idle, cores];
-    }
-    this.#idleCores = Math.min(...idle);
-  }
-
-  async measure(work: () => Promise<void>): Promise<number> {
-    const [before, beganAt] = [this.#cpuSeconds(), performance.now()];
-    await work();
-    await this.untilIdle();
-    return this.#cpuSeconds() - before - (this.#idleCores * (performance.now() - beganAt)) / 1000;
   }
 }
 
@@ -152,7 +101,7 @@ export async function runLargeWrites(argv: readonly string[]): Promise<number> {
   for (const name of flags.servers.split(',')) {
     const opened = new ResourceStack();
     try {
-      const processes = await open(name, flags.peer, opened);
+      const processes = await openDeployment(name, flags.peer, opened);
       const target = processes[0]!;
       const own = await connectToEmpty(target, DATABASE);
       const clients = [own, await connect(target, DATABASE), await connect(target)] as const;

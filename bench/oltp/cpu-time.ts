@@ -23,6 +23,17 @@ export function mainThreadMicros(pid: number | undefined): number {
   return Number.parseInt(readFileSync(`/proc/${pid}/task/${pid}/schedstat`, 'latin1'), 10) / 1000;
 }
 
+/** The bytes that a process and its children have passed to write calls; undefined where /proc is missing. */
+export function writtenBytes(pid: number | undefined): number | undefined {
+  if (pid === undefined) return undefined;
+  try {
+    const own = Number(/^wchar: (\d+)/m.exec(readFileSync(`/proc/${pid}/io`, 'latin1'))?.[1]);
+    return childrenOf(pid).reduce((sum, child) => sum + (writtenBytes(child) ?? 0), own);
+  } catch {
+    return undefined;
+  }
+}
+
 function childrenOf(pid: number): readonly number[] {
   return readdirSync(`/proc/${pid}/task`).flatMap((task) => {
     const children = readFileSync(`/proc/${pid}/task/${task}/children`, 'latin1');
