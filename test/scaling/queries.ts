@@ -151,11 +151,9 @@ const SUBQUERIES: readonly Shape[] = [
     150_000,
     (n) => `SELECT 1 FROM o WHERE EXISTS (SELECT 1 FROM e WHERE e.a = o.a AND ${list(n, 'a', ' AND ')})`,
   ),
-  linear(
-    'huge GROUP BY',
-    150_000,
-    (n) => `SELECT COUNT(DISTINCT ${list(n, 'a')}) FROM o GROUP BY ${list(n, 'a')} ORDER BY ${list(n, 'a')}`,
-  ),
+  linear('huge COUNT DISTINCT', 150_000, (n) => `SELECT COUNT(DISTINCT ${list(n, 'a')}) FROM o`),
+  linear('huge GROUP BY', 150_000, (n) => `SELECT COUNT(*) FROM o GROUP BY ${list(n, 'a')}`),
+  linear('huge ORDER BY', 150_000, (n) => `SELECT a FROM o ORDER BY ${list(n, 'a')}`),
   linear('UNION ALL', 10_000, (n) => list(n, 'SELECT #', ' UNION ALL ')),
   linear('UNION of tables', 5_000, (n) => list(n, 'SELECT a FROM t WHERE id = #', ' UNION ')),
   linear(
