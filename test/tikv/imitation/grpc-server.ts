@@ -50,10 +50,8 @@ export class TikvGrpcServer extends GrpcServer {
       return [[name, { ...method, requestType, responseType: withoutExtensions(method.responseType, types.response) }]];
     });
     const isPd = service.fullName === pdpb.PDDefinition.fullName;
-    super.add(
-      { ...service, methods: Object.fromEntries(methods) },
-      isPd ? { ...handlers, splitRegions: splitAsTikv(handlers as unknown as SplitHandlers) } : handlers,
-    );
+    const replaced = isPd ? { splitRegions: splitAsTikv(handlers as unknown as SplitHandlers) } : {};
+    super.add({ ...service, methods: Object.fromEntries(methods) }, { ...handlers, ...replaced });
   }
 }
 
