@@ -107,7 +107,7 @@ export { canIdentifyPeers, isPeerSameUser, markPeerAsSameUser } from './env/real
 export { realEnv } from './env/real/real-env.ts';
 export { realOutsideFiles } from './env/real/real-outside-files.ts';
 export { backgroundProcesses, connectToParent, realProcesses } from './env/real/real-processes.ts';
-export { parentThreadLink, realThreads, startThread } from './env/real/real-threads.ts';
+export { batchesOver, canMoveSockets, parentThreadLink, realThreads, startThread } from './env/real/real-threads.ts';
 export { renameFile } from './env/real/rename-file.ts';
 export { runtime } from './env/real/runtime.ts';
 export { detectTls, takeListeners } from './env/real/tls-detection.ts';
@@ -116,7 +116,7 @@ export { listenOnSocket } from './env/real/unix-socket.ts';
 export { wallClock } from './env/real/wall-clock.ts';
 export { SeededRandom } from './env/seeded-random.ts';
 export type { PairChange, PairStore, Site, TabChannel } from './env/site.ts';
-export type { ParentThreadLink, Thread } from './env/threads.ts';
+export type { ParentThreadLink, Thread, ThreadPort } from './env/threads.ts';
 export { TRACE_PARENT_BYTES, type Tracer, traceParentOf } from './env/trace.ts';
 export { unavailableInBrowser } from './env/unavailable.ts';
 export { messageOf } from './error-message.ts';
@@ -175,11 +175,12 @@ export {
   defaultBudgetMb,
   type MemoryNeeds,
   type MemoryOverrides,
+  type MemoryPlan,
   MIN_SERVER_BUDGET_MB,
   planMemory,
 } from './memory/memory-plan.ts';
 export { heapBytesFor, memoryShares } from './memory/memory-shares.ts';
-export { Metrics, type MetricValue } from './metrics.ts';
+export { Metrics, type MetricValue, sumOfMetricValues } from './metrics.ts';
 export { readableLine } from './readable-log.ts';
 export { ResourceStack, withResource } from './resource-stack.ts';
 export { refuseHeldUpgrade, whyRetired } from './retired-processes.ts';
@@ -227,6 +228,7 @@ export { type TemporaryFile, TemporaryFiles } from './spill/temporary-files.ts';
 export { Starvation } from './starvation.ts';
 export { TextBuilder } from './text-builder.ts';
 export { decodeTextFile, lineAt, NOT_UTF8, TextFileDecoder, textFileBytes } from './text-file.ts';
+export { type Notified, type PackedError, type Remote, ThreadEndedError, ThreadLink } from './threads/thread-link.ts';
 export { DAY_MS, MEGABYTE, MICROS_PER_MS, MINUTE_MS, SECOND_MS } from './units.ts';
 export {
   chain,

@@ -18,6 +18,22 @@ export interface HistogramData {
 /** A metric with a label has one number for each value of the label. */
 export type MetricValue = number | ReadonlyMap<string | number, number> | HistogramData;
 
+/** Both must be values of the same metric. */
+export function sumOfMetricValues(one: MetricValue, other: MetricValue): MetricValue {
+  if (typeof one === 'number') return one + (other as number);
+  if ('bounds' in one) {
+    const { counts, sum } = other as HistogramData;
+    return {
+      bounds: one.bounds,
+      counts: Array.from(one.counts, (count, at) => count + counts[at]!),
+      sum: one.sum + sum,
+    };
+  }
+  const sums = new Map(one);
+  for (const [label, value] of other as typeof one) sums.set(label, (sums.get(label) ?? 0) + value);
+  return sums;
+}
+
 export interface LabelledValue {
   readonly labels: Readonly<Record<string, string>>;
   readonly value: number;

@@ -35,6 +35,7 @@ export { xaPrepareInfo } from './serve/event-lines.ts';
 export { ServedLog } from './serve/served-log.ts';
 export { endLog } from './start-record.ts';
 export type { PeerBinlogNodes } from './take-over.ts';
+export { serveBinlog, ThreadLog } from './thread-log.ts';
 export { readSnapshotRows } from './translate/filled-table.ts';
 export {
   parseSchemaRecordChange,

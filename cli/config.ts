@@ -114,7 +114,7 @@ const server = z.strictObject({
   ),
   cores: startKey(
     integer(0, 20).default(0),
-    'The number of cores for several independent databases (more cores make a single database slower), or 0 to keep the current number. The server runs as many [local nodes](../operate/operation.md#using-more-cores-on-one-machine) behind its MySQL port. A new data directory has one. A lower number moves the data before the server starts.',
+    'The number of [threads that run SQL](../operate/cores.md). 0 means one. With `addr`, or in a directory that has local nodes, it is the number of those nodes, and 0 keeps it.',
   ),
   stores: startKey(
     integer(0, 20).default(0),

@@ -20,6 +20,7 @@ import type { PlaygroundFlags } from './playground/playground.ts';
 import { type RunOptions, runProcess } from './run-process.ts';
 import { addShellCommand } from './shell/command.ts';
 import { explainStartError } from './start-error.ts';
+import { usesSqlThreads } from './threads/thread-count.ts';
 import { addExportCommand, addImportCommand } from './transfer/commands.ts';
 
 /** The flags that this file reads itself. The others only set configuration keys. */
@@ -82,7 +83,7 @@ addServerCommand('start', 'run a complete database server, alone or as a node of
       checkNodeSettings(config, flags);
       const { 'data-dir': directory, memory } = config.server;
       const layout = memory ? newLayout(directory) : await readLayout(realEnv.disk, directory);
-      const topology = resolveTopology(config, layout);
+      const topology = usesSqlThreads(config, layout) ? undefined : resolveTopology(config, layout);
       if (topology !== undefined) {
         await (await import('./local-nodes/run-local-nodes.ts')).runLocalNodes(config, layout, topology, flags);
         // After an interrupted start, a request to PD may still be waiting.

@@ -11,6 +11,7 @@ import {
   keyOf,
   MEGABYTE,
   Metrics,
+  type MetricValue,
   memoryShares,
   messageOf,
   pause,
@@ -30,6 +31,7 @@ import {
   type ClockSkew,
   type ClusterMembers,
   MySqlServer,
+  type MySqlServerOptions,
   openSql,
   type ProxyProtocolOptions,
   requireVariable,
@@ -66,7 +68,11 @@ import { loadPasswordKey } from './tls-files.ts';
 const CATALOG_KEY = keyOf('m');
 const CONNECT_TIMEOUT_MS = 10_000;
 
-export interface SqlFrontEndOptions extends Pick<SqlOptions, 'featureVersion' | 'binlogVersions' | 'sequencerLink'> {
+export interface SqlFrontEndOptions
+  extends Pick<
+    SqlOptions,
+    'featureVersion' | 'binlogVersions' | 'sequencerLink' | 'threads' | 'sharedLogFile' | 'sharedReplicas'
+  > {
   readonly storage: Storage;
   /** Whether other gateways use the same storage. */
   readonly isShared: boolean;
@@ -88,6 +94,8 @@ export interface SqlFrontEndOptions extends Pick<SqlOptions, 'featureVersion' | 
   readonly clusterSecurity?: RpcSecurity | undefined;
   /** The disk that stores the server certificate. The default is `env.disk`. */
   readonly certificateDisk?: Disk | undefined;
+  /** The folder for spill files. The default is `tmp/` in the data directory. */
+  readonly temporaryDirectory?: string | undefined;
   /** Registers the metrics that the reports of the earlier roles lack. */
   registerMetrics(metrics: Metrics, timestamps: ClockSkew): void;
   /** Returns additional fields for `/status`. */
@@ -107,6 +115,10 @@ const RESERVED_DISK_BYTES = 128 * MEGABYTE;
 const SQL_SECTIONS = ['server', 'http', 'proxy-protocol', 'limits', 'helper', 'columnar'] as const;
 const GATEWAY_SECTIONS = [...SQL_SECTIONS, 'security', 'log'] as const;
 const SERVER_CONFIG_SECTIONS = [...SQL_SECTIONS, 'pd', 'store', 'binlog', 'log'] as const;
+
+function isCluster({ isShared, threads }: SqlFrontEndOptions): boolean {
+  return isShared && threads === undefined;
+}
 
 function socketPathOf({ server }: Config): string | undefined {
   return server.socket === '' ? undefined : resolve(server.socket);
@@ -130,7 +142,7 @@ async function openConfiguredSqlLayer(
 ): Promise<SqlLayer> {
   const { process: parts, description, status } = assembly;
   const { env, config, log, memory: memoryBudget } = parts;
-  const { storage, isShared, cluster, binlog, garbage, members = singleServerMembers } = options;
+  const { storage, cluster, binlog, garbage, members = singleServerMembers } = options;
   const { 'sql-port': port, 'status-port': statusPort } = config.server;
   const { advertisedHost: host = config.server.host, mysql } = description.listeners;
   const moreTables = status.reports.flatMap(({ tables = [] }) => tables);
@@ -144,16 +156,19 @@ async function openConfiguredSqlLayer(
     statusAddress: `${host}:${statusPort}`,
     config,
     memory: memoryBudget,
-    tables: isShared ? [...GATEWAY_SECTIONS, ...moreTables] : SERVER_CONFIG_SECTIONS,
-    topics: {
-      metrics: async (sinceMs) => ({ ...(await history.report(sinceMs)), migration: migrator?.status }),
-      ...sqlTopics,
-      ...moreTopics,
-    },
+    tables: isCluster(options) ? [...GATEWAY_SECTIONS, ...moreTables] : SERVER_CONFIG_SECTIONS,
+    topics:
+      options.threads?.isFirst === false
+        ? sqlTopics
+        : {
+            metrics: async (sinceMs) => ({ ...(await history.report(sinceMs)), migration: migrator?.status }),
+            ...sqlTopics,
+            ...moreTopics,
+          },
   });
   assembly.find('server')?.addMember(own, assembly.opened);
   const shares = memoryShares(env.host);
-  const directory = join(config.server['data-dir'], 'tmp');
+  const directory = options.temporaryDirectory ?? join(config.server['data-dir'], 'tmp');
   const temporaryFiles = await TemporaryFiles.open(env.disk, {
     directory,
     quotaBytes: Number.MAX_SAFE_INTEGER,
@@ -166,7 +181,7 @@ async function openConfiguredSqlLayer(
   };
   const systemTimeZone = Intl.DateTimeFormat().resolvedOptions().timeZone;
   const scratch = { env, directory: join(directory, 'restore'), systemTimeZone, memory };
-  const dataDirectory = isShared ? undefined : resolve(config.server['data-dir']);
+  const dataDirectory = isCluster(options) ? undefined : resolve(config.server['data-dir']);
   const backups = new BackupService({
     env,
     logger: log,
@@ -245,9 +260,29 @@ async function acceptClients(server: MySqlServer, assembly: Assembly): Promise<A
   return { host: config.server.host, port: config.server['sql-port'] };
 }
 
-/** Its status port also reports the earlier roles of the process. Rejects if a step fails. */
-export async function openSqlFrontEnd(assembly: Assembly, options: SqlFrontEndOptions): Promise<OpenedRole> {
-  const { process: parts, description, opened, status: processStatus } = assembly;
+/** The SQL layer of one thread, with its server of the MySQL protocol. */
+export interface MySqlService {
+  readonly sql: SqlLayer;
+  /** It does not listen yet. */
+  readonly server: MySqlServer;
+  readonly certificate: ServerCertificate;
+  readonly history: MetricHistory;
+}
+
+/** The further SQL threads of a server, as its first thread sees them. */
+export interface FurtherThreads extends Pick<MySqlServerOptions, 'handOver' | 'connectionsElsewhere'> {
+  start(first: MySqlService): Promise<void>;
+  /** Returns their values of a metric. */
+  metricValues(name: string): readonly MetricValue[];
+  close(): Promise<void>;
+}
+
+export async function openMySqlService(
+  assembly: Assembly,
+  options: SqlFrontEndOptions,
+  further?: FurtherThreads,
+): Promise<MySqlService> {
+  const { process: parts, description, opened } = assembly;
   const { env, config, log } = parts;
   const { server: settings } = config;
   const sockets = socketLimits(env.host, config.http.mode === 'on');
@@ -285,17 +320,34 @@ export async function openSqlFrontEnd(assembly: Assembly, options: SqlFrontEndOp
       return sql.context.version;
     },
     maxConnections: sockets.mysql,
+    handOver: further?.handOver,
+    connectionsElsewhere: further?.connectionsElsewhere,
     connectTimeoutMs: CONNECT_TIMEOUT_MS,
     proxyProtocol: proxyProtocolOf(config),
     tls: async () => revocations.addTo(await certificate.current()),
     passwordKey: () => loadPasswordKey(keys, keyDirectory),
     onInternalError: (error, connectionId) => log.error({ err: error, connectionId }, 'a command failed unexpectedly'),
   });
+  return { sql, server, certificate, history };
+}
+
+/** Its status port also reports the earlier roles of the process. Rejects if a step fails. */
+export async function openSqlFrontEnd(
+  assembly: Assembly,
+  options: SqlFrontEndOptions,
+  further?: FurtherThreads,
+): Promise<OpenedRole> {
+  const { process: parts, description, opened, status: processStatus } = assembly;
+  const { env, config, log } = parts;
+  const { server: settings } = config;
+  const service = await openMySqlService(assembly, options, further);
+  const { sql, server, certificate, history } = service;
+  if (further !== undefined) await opened.add(further).start(service);
   const sqlAddress = await acceptClients(server, assembly);
   opened.add(server);
   let isStopping = false;
   const metrics = new Metrics();
-  registerSqlMetrics(metrics, sql, server);
+  registerSqlMetrics(metrics, sql, server, further?.metricValues);
   registerProcessMetrics(metrics, parts, settings['data-dir'], {
     clients: async () => (await certificate.current()).certificate,
     security: options.clusterSecurity,
@@ -317,7 +369,7 @@ export async function openSqlFrontEnd(assembly: Assembly, options: SqlFrontEndOp
       await options.storage.currentTs();
       await options.storage.getLatest(CATALOG_KEY);
     },
-    isPreferred: () => !options.isShared || processStatus.reports.some((report) => report.isPreferred?.() === true),
+    isPreferred: () => !isCluster(options) || processStatus.reports.some((report) => report.isPreferred?.() === true),
     outageCause: () => options.storage.outageCause?.(),
     secureContext: () => server.secureContext(),
     dashboard: async () => {
@@ -326,7 +378,7 @@ export async function openSqlFrontEnd(assembly: Assembly, options: SqlFrontEndOp
     },
     status: () => ({
       version: sql.context.version,
-      connections: server.connectionCount,
+      connections: server.connectionCount + (further?.connectionsElsewhere?.() ?? 0),
       featureVersion: sql.catalog.features.version,
       upgradeWaitsFor: sql.upgrade?.upgradeBlockers,
       migration: migrationProgress(sql),
@@ -339,7 +391,7 @@ export async function openSqlFrontEnd(assembly: Assembly, options: SqlFrontEndOp
   const { advertisedHost } = description.listeners;
   const http = await openHttpPort(
     parts,
-    { sql, server, certificate, advertisedHost, proxies, maxSockets: sockets.http },
+    { sql, server, certificate, advertisedHost, proxies, maxSockets: socketLimits(env.host, true).http },
     opened,
   );
   warnIfBlocked(log, status.address, '--status-port');
@@ -351,7 +403,9 @@ export async function openSqlFrontEnd(assembly: Assembly, options: SqlFrontEndOp
       ...(flight === undefined ? [] : [{ role: 'flight', address: flight }]),
       ...(http === undefined ? [] : [{ role: 'http', address: http.address }]),
     ],
-    greeting: serverGreeting(sqlAddress, status.address, http?.address) + (await rootPasswordHint(env, keyDirectory)),
+    greeting:
+      serverGreeting(sqlAddress, status.address, http?.address) +
+      (await rootPasswordHint(env, description.directories.keys)),
     settle: async () => {
       await status.settle();
       await certificate.current();
@@ -359,7 +413,7 @@ export async function openSqlFrontEnd(assembly: Assembly, options: SqlFrontEndOp
     drain: async () => {
       isStopping = true;
       // A single server does not drain: clients have no other gateway to go to, so a fast restart serves them best.
-      if (!options.isShared) return;
+      if (!isCluster(options)) return;
       if (settings['graceful-wait-s'] > 0) await pause(env.timers, settings['graceful-wait-s'] * SECOND_MS);
       const drainMs = settings['drain-s'] * SECOND_MS;
       await Promise.all([server.drain(drainMs), http?.drain(drainMs)]);

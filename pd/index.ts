@@ -17,6 +17,7 @@ export {
   type NotificationCursor,
 } from './client/pd-admin.ts';
 export type { PdClient } from './client/pd-client.ts';
+export { ThreadTimestampOracle } from './client/thread-oracle.ts';
 export type { StoreBalanceScores, TikvPdStats, TikvRegionStats, TikvStoreStats } from './client/tikv-figures.ts';
 export type { TimestampOracle } from './client/timestamp-oracle.ts';
 export { withFeatureVersion } from './cluster/features.ts';

@@ -148,7 +148,12 @@ export async function bundle() {
   rmSync(target, { recursive: true, force: true });
   const { output } = await build({
     cwd: root,
-    input: { index: 'embedded/index.ts', main: 'cli/main.ts', helper: 'cli/helper.ts' },
+    input: {
+      index: 'embedded/index.ts',
+      main: 'cli/main.ts',
+      helper: 'cli/helper.ts',
+      'sql-thread': 'cli/sql-thread.ts',
+    },
     platform: 'node',
     transform: { target: 'node20.19', inject: IMPORTED_GLOBALS },
     external: EXTERNAL,

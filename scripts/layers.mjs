@@ -52,8 +52,9 @@ const PUBLIC_MODULES = {
     'sql/columnar/worker/index.ts',
     'sql/execution/files/parquet/index.ts',
     'sql/protocol/flight/index.ts',
+    'sql/threads/index.ts',
   ],
-  'tikv-lite': ['tikv-lite/index.ts', 'tikv-lite/server/index.ts'],
+  'tikv-lite': ['tikv-lite/index.ts', 'tikv-lite/server/index.ts', 'tikv-lite/threads/index.ts'],
 };
 
 /**
@@ -76,7 +77,19 @@ const SUBFOLDER_ORDER = {
     'operator',
   ],
   pd: ['protocol', 'cluster', 'schedule', 'health', 'state', 'recovery', 'client', 'server', 'replica', 'rpc'],
-  'tikv-lite': ['kv', 'leveldb', 'cache', 'mvcc', 'raftstore', 'coprocessor', 'txn', 'client', 'feed', 'server'],
+  'tikv-lite': [
+    'kv',
+    'leveldb',
+    'cache',
+    'mvcc',
+    'raftstore',
+    'coprocessor',
+    'txn',
+    'client',
+    'feed',
+    'server',
+    'threads',
+  ],
   sql: [
     'statement',
     'metadata',
@@ -92,6 +105,7 @@ const SUBFOLDER_ORDER = {
     'migrations',
     'background',
     'infoschema',
+    'threads',
   ],
   'sql/coordination': ['membership', 'locks', 'settings', 'ids'],
   'sql/schema': ['catalog', 'temporary', 'partition', 'placement', 'table', 'statistics', 'privilege'],

@@ -23,6 +23,7 @@ const except = (words) => words.map((word) => `--except=${word}`);
 
 const ALONE = { alone: true };
 const INSTALLS = { installs: true };
+const FOUR_THREADS = { env: { SHOAL_SERVER_CORES: '4' } };
 const LINUX_ONLY = { lacks: process.platform === 'linux' ? undefined : 'the memory of processes is read from /proc' };
 /** The part of a random suite's budget that is left for its setup and its last step. */
 const SETUP_MINUTES = 0.5;
@@ -89,6 +90,8 @@ const SLOW_IN_CI = {
   regressions: 'simulation/fixed/regressions.slow',
   oldDirectories: 'upgrade/stored-',
   firstSteps: 'docs/first-steps.slow',
+  sqlThreads: 'cli/sql-threads.slow',
+  sharedReads: 'tikv-lite/threads/model.slow',
 };
 const MANUAL_EXAMPLES = ['docs/sql-examples.medium', 'docs/data-directory.medium'];
 
@@ -134,6 +137,8 @@ export const CI = [
   script('fuzz-cache', 1, 'fuzz cache --statements 3000 --seed 1'),
   script('equivalence', 2, 'fuzz equivalence --statements 2500 --seed 2'),
   script('chaos', 2, 'test:chaos --rounds 15 --seed 20'),
+  files('threads', 1.5, [SLOW_IN_CI.sqlThreads, SLOW_IN_CI.sharedReads]),
+  script('chaos-threads', 1, 'test:chaos --rounds 4 --seed 7', FOUR_THREADS),
   {
     name: 'chaos-oldest-node',
     command: onOldestNode(...npmRun('test:chaos', '--rounds', '4', '--seed', '3')),
@@ -250,6 +255,8 @@ export const SOAK = [
   files('properties', 5, [], { alone: true, env: { SEED: String(randomInt(1, 1e6)) } }),
   script('scaling', 15, 'test:scaling', ALONE),
   timed('engine-model', 10, 'test:engine'),
+  timed('threads-model', 10, 'test:threads', ALONE),
+  script('cdc-threads', 6, 'test:ecosystem cdc replica', FOUR_THREADS),
   timed('sim-nodes', 20, 'sim --scenario nodes', ALONE),
   timed('chaos-nodes-partial', 20, 'test:chaos --nodes --partial', ALONE),
   script('chaos-nodes-partitions', 15, 'test:chaos --nodes --partitions --rounds 30', ALONE),

@@ -90,6 +90,7 @@ const SINGLE_MECHANISMS = [
       'pd/server',
       // A single server has no other clock, nor has a recovery without PD.
       'cli/node/recover-node.ts',
+      'pd/client/thread-oracle.ts',
       'pd/replica/open-member.ts',
       'tikv-lite/server/memory-copies.ts',
       'tikv-lite/server/memory-store.ts',

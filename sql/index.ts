@@ -76,7 +76,7 @@ export {
   makeCertificate,
   makeServerCertificate,
 } from './protocol/mysql/server-certificate.ts';
-export type { ProxyProtocolOptions, TlsCredentials } from './protocol/mysql/server-options.ts';
+export type { MySqlServerOptions, ProxyProtocolOptions, TlsCredentials } from './protocol/mysql/server-options.ts';
 export type {
   BoundParameter,
   ConnectionControl,

@@ -8,7 +8,7 @@ import { ChannelRunner } from './background/replica/channel-runner.ts';
 import { TtlScheduler } from './background/ttl-scheduler.ts';
 import { ColumnarQueries } from './columnar/columnar-queries.ts';
 import { ColumnarReplicas, type ColumnarSettings } from './columnar/columnar-replicas.ts';
-import { ColumnarRouter } from './columnar/columnar-router.ts';
+import { ColumnarRouter, type OwnReplicas } from './columnar/columnar-router.ts';
 import { ColumnarNodes, type ColumnarNodesOptions } from './columnar/nodes/columnar-nodes.ts';
 import { SqlPlanner } from './compiler/sql-planner.ts';
 import type { FeatureUpgrade } from './coordination/membership/feature-upgrade.ts';
@@ -37,6 +37,8 @@ export interface SqlOptions extends SingleServerOptions, GatewayOptions {
   readonly helpers?: HelperSettings | undefined;
   /** Enables columnar replicas. */
   readonly columnar?: ColumnarSettings | undefined;
+  /** In place of `columnar`, the replicas that another thread manages. */
+  readonly sharedReplicas?: OwnReplicas | undefined;
   /** The transport to the cluster's columnar nodes, which hold the replicas if there are any. */
   readonly columnarNodes?: Omit<ColumnarNodesOptions, 'env' | 'catalog' | 'helpers'> | undefined;
 }
@@ -105,7 +107,8 @@ export async function openSql(given: SqlOptions): Promise<SqlLayer> {
     openColumnarNodes(env, catalog, options.columnar, options.columnarNodes);
   if (replicas !== undefined)
     options.memoryBudget?.trackProcessUsage('columnar', () => [replicas.processId, ...(nodes?.processIds ?? [])]);
-  const columns = replicas && new ColumnarRouter(replicas, nodes, tableRows);
+  const ownReplicas = replicas ?? options.sharedReplicas;
+  const columns = ownReplicas && new ColumnarRouter(ownReplicas, nodes, tableRows);
   const queries = columns && new ColumnarQueries(columns, offload, tableRows, options.logger);
   const context = await openServerContext(
     { ...options, storage: catalog.storage, columnarStatus: columns },

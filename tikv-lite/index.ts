@@ -108,7 +108,7 @@ export {
 } from './server/memory-copies.ts';
 export { MemoryStore } from './server/memory-store.ts';
 export { installReplacementStore } from './server/replacement.ts';
-export { openStandaloneStore } from './server/standalone-store.ts';
+export { openStandaloneStore, type StandaloneStore } from './server/standalone-store.ts';
 export type { FlowListener } from './server/store-flow.ts';
 export { measureStoreMemory, storeMemoryOptions } from './server/store-memory.ts';
 export { openStoreNode, type StoreAdapter, type StoreNode } from './server/store-node.ts';

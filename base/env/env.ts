@@ -125,6 +125,8 @@ export class DiskError extends Error {
 /** A file opened for random access. Writes are durable only after `sync`. */
 export interface DiskFile {
   readonly path: string;
+  /** The number for `Disk.borrow`. */
+  readonly descriptor?: number;
   size(): Promise<number>;
   /**
    * Reads `length` bytes at `offset`, or fewer at the end of the file. If `into` is given, the result may be a view of
@@ -161,6 +163,8 @@ export interface Disk {
     path: string,
     options: { readonly create: boolean; readonly isStreamed?: boolean; readonly isReadOnly?: boolean },
   ): Promise<DiskFile>;
+  /** Gives read access to a file that another thread keeps open. `close` leaves it open. */
+  borrow?(path: string, descriptor: number): Pick<DiskFile, 'read' | 'readNow' | 'close'>;
   readFile(path: string): Promise<Uint8Array | undefined>;
   /**
    * Fills `into` from `offset` on, synchronously, and returns the number of bytes, which is smaller only at the end of

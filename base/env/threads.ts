@@ -6,8 +6,8 @@
 import type { ProcessExit } from './processes.ts';
 
 export interface ThreadPort {
-  /** The buffers in `moved` are transferred instead of copied, and become empty in this thread. */
-  send(message: unknown, moved?: readonly ArrayBuffer[]): void;
+  /** The buffers and sockets in `moved` are transferred instead of copied, and become unusable in this thread. */
+  send(message: unknown, moved?: readonly object[]): void;
   onMessage(listener: (message: unknown) => void): void;
   /** Ends the link. On the side that started the thread, it also kills the thread. */
   close(): void;

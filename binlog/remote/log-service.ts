@@ -3,13 +3,13 @@
 import type { Ts } from '../../base/index.ts';
 import { binlogpb, type GrpcServer, type MessageStream, RpcError } from '../../base/rpc/index.ts';
 import { GtidSet, SqlError } from '../../engine/index.ts';
-import type { BinaryLog, DumpClient, DumpRequest, LogStatus, ShowBinlogEventsRow } from '../../sql/index.ts';
+import type { BinaryLog, DumpRequest, LogStatus, ShowBinlogEventsRow } from '../../sql/index.ts';
 import type { BinlogNode } from '../binlog-node.ts';
 import type { LogComparer } from '../compare/comparer.ts';
+import { BatchingClient, type EventReceiver } from '../serve/batching-client.ts';
 import { isStalledLogError } from '../serve/lag-errors.ts';
 
 const LISTED_EVENTS_PER_MESSAGE = 100;
-const MESSAGE_BYTES = 256 * 1024;
 
 export function addBinlogService(
   server: GrpcServer,
@@ -61,7 +61,7 @@ export function addBinlogService(
       endStreamAfter(stream, sent);
     },
     dump: (stream, request) => {
-      const client = new RemoteDumpClient(stream, () => refusalOf(request.file));
+      const client = new BatchingClient(new EventFlow(stream, () => refusalOf(request.file)));
       const sent = ifAvailable(request.file, () => log.dump(dumpRequestOf(request), client)).then(() => client.flush());
       endStreamAfter(stream, sent);
     },
@@ -154,22 +154,8 @@ class FlowControl<Message> {
   }
 }
 
-/** The dump client that represents a gateway's client. Events that are sent together are batched into one message. */
-class RemoteDumpClient extends FlowControl<binlogpb.Events> implements DumpClient {
-  readonly #events: Uint8Array[] = [];
-  #bytes = 0;
-
-  send(event: Uint8Array): Promise<void> | undefined {
-    if (this.#events.length === 0) queueMicrotask(() => void this.flush());
-    // Copy the event, because the message may be encoded after the reader has reused its buffer.
-    this.#events.push(Buffer.from(event));
-    this.#bytes += event.length;
-    return this.#bytes < MESSAGE_BYTES ? undefined : this.flush();
-  }
-
-  flush(): Promise<void> | undefined {
-    if (this.#events.length === 0) return undefined;
-    this.#bytes = 0;
-    return this.sendMessage({ events: this.#events.splice(0) });
+class EventFlow extends FlowControl<binlogpb.Events> implements EventReceiver {
+  sendEvents(events: Uint8Array[]): Promise<void> | undefined {
+    return this.sendMessage({ events });
   }
 }

@@ -67,6 +67,8 @@ export interface ProcessDescription {
   readonly preset: PresetName;
   /** The roles open in this order, and close in the reverse one. */
   readonly roles: readonly RoleName[];
+  /** On a single server, the number of SQL threads besides the store's thread. */
+  readonly sqlThreads?: number;
   readonly directories: Directories;
   readonly listeners: Listeners;
   readonly peers: Peers;

@@ -16,6 +16,7 @@ import { parseAddress, pdEndpoints } from '../cluster-options.ts';
 import type { Config, ServerCommand } from '../config.ts';
 import { type Layout, newLayout, separateDirectories, serverDirectories } from '../data-directory/layout.ts';
 import { gatewayHost, joinsAnotherNode } from '../node/settings.ts';
+import { sqlThreadsOf } from '../threads/thread-count.ts';
 import type { Role } from './assembly.ts';
 import type { PresetName, ProcessDescription, RoleName } from './description.ts';
 
@@ -123,7 +124,7 @@ function separateRole(command: 'pd' | 'store' | 'binlog' | 'columnar', config: C
 function placementOf(preset: PresetName, config: Config, layout: Layout): Placement {
   switch (preset) {
     case 'start':
-      return singleServer(config);
+      return { ...singleServer(config), ...sqlThreadsOf(config) };
     case 'node':
       return node(config, layout);
     case 'sql':

@@ -1,6 +1,6 @@
 /** What a role can provide for the later roles of its process. */
 
-import type { LocalGcHold } from '../../backup/index.ts';
+import type { GcHold } from '../../backup/index.ts';
 import type { Env } from '../../base/index.ts';
 import type { BinlogNode } from '../../binlog/index.ts';
 import type { GrpcPdClient, GrpcPdClientOptions } from '../../pd/rpc/index.ts';
@@ -12,6 +12,7 @@ import type { ClientOptions } from '../cluster-clients.ts';
 import type { NodeRecord } from '../data-directory/node-record.ts';
 import type { Membership } from '../node/membership.ts';
 import type { ClusterConnection } from '../roles/connect-cluster.ts';
+import type { SqlThreads } from '../threads/sql-threads.ts';
 import type { RoleServer } from './role-server.ts';
 
 export interface Services {
@@ -36,7 +37,9 @@ export interface Services {
     readonly cluster: ClusterView;
     readonly feed: ChangeFeed;
     readonly featureVersion: number;
-    readonly garbage: LocalGcHold;
+    readonly garbage: GcHold;
+    /** Present if the server has SQL threads. */
+    readonly threads: SqlThreads | undefined;
   };
   /** From 'standalone-binlog', unless the binlog is off. */
   standaloneBinlog: BinlogNode;

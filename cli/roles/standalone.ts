@@ -1,7 +1,7 @@
 /** The roles of a single server: one store with its PD, the binlog and the SQL layer, which call each other directly. */
 
 import { LocalGcHold } from '../../backup/index.ts';
-import { type Env, MemoryDisk } from '../../base/index.ts';
+import { type Env, MemoryDisk, type Ts } from '../../base/index.ts';
 import { finishLog, gcLimitOf, openBinlogNode } from '../../binlog/index.ts';
 import { HeatHistory } from '../../dashboard/index.ts';
 import {
@@ -14,9 +14,11 @@ import {
   openStandaloneStore,
   openStorage,
   refuseForeignDirectory,
+  type StandaloneStore,
 } from '../../tikv-lite/index.ts';
 import type { Assembly, Role } from '../assembly/assembly.ts';
 import type { OpenedRole } from '../assembly/process.ts';
+import type { Services } from '../assembly/services.ts';
 import { lockDirectory } from '../cluster-options.ts';
 import { scheduleOf, storeOptionsOf } from '../schedule-options.ts';
 import { openSqlFrontEnd } from '../sql-front-end.ts';
@@ -54,34 +56,46 @@ async function openStoreFiles(
   );
 }
 
+/** The storage of a server that runs on one thread. */
+async function openOwnStorage(
+  { process, opened }: Assembly,
+  { node, pd }: StandaloneStore,
+  neededByLog: () => Ts | undefined,
+): Promise<Pick<Services['standaloneStore'], 'storage' | 'garbage' | 'threads'>> {
+  const { clock, timers } = process.env;
+  const garbage = new LocalGcHold();
+  const gc: GcOptions = { ...GARBAGE_COLLECTION, neededAfter: () => garbage.neededAfter(neededByLog()), localPd: pd };
+  const storage = opened.add(await openStorage({ host: node.host, oracle: pd, clock, timers, gc }));
+  return { storage, garbage, threads: undefined };
+}
+
 /** Rejects with StoreError or DiskError. */
 async function openStore(assembly: Assembly): Promise<OpenedRole> {
   const { process, description, opened } = assembly;
   const { config, memory } = process;
-  const { clock, timers, disk } = process.env;
+  const { clock, disk } = process.env;
   if (config.server.memory) opened.add(description.directories.data, (temporary) => disk.remove(temporary));
   const env = config.server.memory ? { ...process.env, disk: new MemoryDisk() } : process.env;
   const heat = new HeatHistory(clock);
-  const { node, pd, feed, featureVersion } = await openStoreFiles(assembly, env, heat);
+  const standalone = await openStoreFiles(assembly, env, heat);
+  const { node, pd, feed, featureVersion } = standalone;
   const { store } = node;
   measureStoreMemory(memory, store);
-  const garbage = new LocalGcHold();
   const hasLog = config.binlog.mode === 'on';
-  const gc: GcOptions = {
-    ...GARBAGE_COLLECTION,
-    neededAfter: () => garbage.neededAfter(hasLog ? gcLimitOf(assembly.find('standaloneBinlog')) : undefined),
-    localPd: pd,
-  };
-  const storage = opened.add(await openStorage({ host: node.host, oracle: pd, clock, timers, gc }));
+  const neededByLog = (): Ts | undefined => (hasLog ? gcLimitOf(assembly.find('standaloneBinlog')) : undefined);
+  const { storage, garbage, threads } =
+    description.sqlThreads === undefined
+      ? await openOwnStorage(assembly, standalone, neededByLog)
+      : await (await import('../threads/shared-storage.ts')).openSharedStorage(assembly, standalone, neededByLog);
   const cluster = { ...clusterViewOf(pd), compact: localCompaction(store) };
-  assembly.provide('standaloneStore', { env, storage, cluster, feed, featureVersion, garbage });
+  assembly.provide('standaloneStore', { env, storage, cluster, feed, featureVersion, garbage, threads });
   assembly.status.add({
     role: 'Store',
     topics: { heat: (sinceMs) => heat.since(sinceMs) },
     exportMetricsTo: (metrics) => {
-      exportMetric(metrics, 'shoal_txn_locks', () => storage.state.locks);
-      exportMetric(metrics, 'shoal_txn_waiting', () => storage.state.waiting);
-      exportMetric(metrics, 'shoal_node_requests', () => new Map());
+      exportMetric(metrics, 'shoal_txn_locks', () => node.host.lockCount);
+      exportMetric(metrics, 'shoal_txn_waiting', () => node.host.concurrency.deadlocks.size);
+      exportMetric(metrics, 'shoal_node_requests', () => threads?.storeRequests() ?? new Map());
       registerStoreMetrics(metrics, store);
       registerHealthMetric(metrics, () => cluster.ask({ kind: 'health' }));
     },
@@ -103,17 +117,22 @@ async function openBinlog(assembly: Assembly): Promise<OpenedRole> {
 }
 
 function openSql(assembly: Assembly): Promise<OpenedRole> {
-  const { env, ...store } = assembly.need('standaloneStore');
+  const { env, threads, ...store } = assembly.need('standaloneStore');
   const binlog = assembly.find('standaloneBinlog');
-  return openSqlFrontEnd(assembly, {
-    ...store,
-    isShared: false,
-    binlog,
-    certificateDisk: env.disk,
-    registerMetrics: (metrics, timestamps) => {
-      if (binlog !== undefined) registerBinlogMetrics(metrics, timestamps, binlog);
+  return openSqlFrontEnd(
+    assembly,
+    {
+      ...store,
+      isShared: threads !== undefined,
+      threads: threads?.peers,
+      binlog,
+      certificateDisk: env.disk,
+      registerMetrics: (metrics, timestamps) => {
+        if (binlog !== undefined) registerBinlogMetrics(metrics, timestamps, binlog);
+      },
     },
-  });
+    threads,
+  );
 }
 
 export const standaloneStoreRole: Role = { open: openStore };

@@ -1,6 +1,6 @@
 /** Registers the Prometheus metrics of the SQL layer and its MySQL port. */
 
-import { type Metrics, physicalMsOf } from '../../base/index.ts';
+import { type Metrics, type MetricValue, physicalMsOf, sumOfMetricValues } from '../../base/index.ts';
 import {
   type BinlogDumpReader,
   type LogBackupStatus,
@@ -10,14 +10,13 @@ import {
 } from '../../sql/index.ts';
 import { exportMetric, exportMetrics } from './metric-definitions.ts';
 
-export function registerSqlMetrics(metrics: Metrics, sql: SqlLayer, server: MySqlServer): void {
-  const { offload, columnar } = sql;
-  const { branches, resources, clockHistory, planCacheCounts, sharedPlans } = sql.context;
-  exportMetrics(metrics, {
+/** Returns the readers of the metrics that are sums over the SQL threads. */
+export function threadMetricsOf({ context, offload }: SqlLayer, server: MySqlServer) {
+  const { resources, planCacheCounts, sharedPlans } = context;
+  const byGroup = (figure: (group: ReturnType<typeof resources.runtimes>[number]) => number) => () =>
+    new Map(resources.runtimes().map((group) => [group.name, figure(group)]));
+  return {
     shoal_sql_connections: () => server.connectionCount,
-    shoal_sql_connection_limit: () => server.connectionLimit,
-    shoal_xa_prepared_transactions: () => branches.summary.count,
-    shoal_xa_oldest_prepared_seconds: () => branches.summary.oldestSeconds,
     shoal_sql_connections_accepted: () => server.acceptedCount,
     shoal_sql_query_seconds: () => ({
       bounds: QueryStatistics.boundsSeconds,
@@ -28,18 +27,38 @@ export function registerSqlMetrics(metrics: Metrics, sql: SqlLayer, server: MySq
     shoal_sql_plan_cache_misses: () => planCacheCounts.misses,
     shoal_sql_plan_cache_bytes: () => sharedPlans.sizeBytes,
     shoal_sql_errors: () => server.figures.errors,
-    shoal_resource_group_units: () => new Map(resources.runtimes().map(({ name, units }) => [name, units])),
-    shoal_resource_group_cpu_seconds: () =>
-      new Map(resources.runtimes().map(({ name, cpuMs }) => [name, cpuMs / 1000])),
-    shoal_resource_group_waiting: () =>
-      new Map(resources.runtimes().map(({ name, waiting }) => [name, waiting.length])),
+    shoal_resource_group_units: byGroup(({ units }) => units),
+    shoal_resource_group_cpu_seconds: byGroup(({ cpuMs }) => cpuMs / 1000),
+    shoal_resource_group_waiting: byGroup(({ waiting }) => waiting.length),
+    ...(offload && {
+      shoal_helper_processes: () => offload.helpers.processIds.length,
+      shoal_helper_running: () => offload.helpers.runningQueryCount,
+      shoal_helper_queries: () => offload.queries,
+      shoal_helper_deaths: () => offload.helpers.deaths,
+    }),
+  };
+}
+
+/** `ofOtherThreads` returns their values of the metrics of `threadMetricsOf`. */
+export function registerSqlMetrics(
+  metrics: Metrics,
+  sql: SqlLayer,
+  server: MySqlServer,
+  ofOtherThreads?: (name: string) => readonly MetricValue[],
+): void {
+  const { columnar } = sql;
+  const { branches, clockHistory } = sql.context;
+  const own = threadMetricsOf(sql, server);
+  const summed = Object.entries<() => MetricValue>(own).map(([name, read]) => [
+    name,
+    () => (ofOtherThreads?.(name) ?? []).reduce(sumOfMetricValues, read()),
+  ]);
+  exportMetrics(metrics, {
+    ...(Object.fromEntries(summed) as typeof own),
+    shoal_sql_connection_limit: () => server.connectionLimit,
+    shoal_xa_prepared_transactions: () => branches.summary.count,
+    shoal_xa_oldest_prepared_seconds: () => branches.summary.oldestSeconds,
   });
-  if (offload !== undefined) {
-    exportMetric(metrics, 'shoal_helper_processes', () => offload.helpers.processIds.length);
-    exportMetric(metrics, 'shoal_helper_running', () => offload.helpers.runningQueryCount);
-    exportMetric(metrics, 'shoal_helper_queries', () => offload.queries);
-    exportMetric(metrics, 'shoal_helper_deaths', () => offload.helpers.deaths);
-  }
   if (columnar !== undefined) {
     exportMetric(metrics, 'shoal_columnar_delay_seconds', () => {
       const { reachedTs } = columnar.replicas;

@@ -22,6 +22,7 @@ import {
   LOGICALS_PER_MICRO,
   LOGICALS_PER_MS,
   pause,
+  physicalMsOf,
   type Ts,
 } from '../../base/index.ts';
 
@@ -50,7 +51,12 @@ export async function untilClockReaches(
   if (aheadMs > 0 && aheadMs <= MAX_SKEW_MS) await pause(timers, aheadMs);
 }
 
+/** The cells through which the threads of a process share one oracle. They lie in different cache lines. */
+const [LAST_TS, BOUND_MS, SHARED_CELLS] = [0, 8, 16];
+
 export class TimestampState {
+  /** Present if other threads issue timestamps too. Only the thread that has created it persists the bound. */
+  #shared: BigUint64Array | undefined;
   #physicalMs: number;
   #logical = 0;
   #persistedUpperBoundMs: number;
@@ -66,6 +72,43 @@ export class TimestampState {
     this.#persistedUpperBoundMs = durableBoundMs;
     this.#fractionalPhysicalMs = this.#physicalMs;
     this.#wallMs = nowMs;
+  }
+
+  /** Returns the state of another thread's oracle, from its `share`. */
+  static following(shared: BigUint64Array, nowMs: number): TimestampState {
+    const state = new TimestampState(physicalMsOf(Atomics.load(shared, LAST_TS) as Ts), nowMs);
+    state.#shared = shared;
+    state.#readShared();
+    return state;
+  }
+
+  share(): BigUint64Array {
+    if (this.#shared === undefined) {
+      this.#shared = new BigUint64Array(new SharedArrayBuffer(SHARED_CELLS * BigUint64Array.BYTES_PER_ELEMENT));
+      this.#shared[LAST_TS] = composeTs(this.#physicalMs, this.#logical);
+      this.#shared[BOUND_MS] = BigInt(this.#persistedUpperBoundMs);
+    }
+    return this.#shared;
+  }
+
+  /** Keeps other threads from issuing timestamps. One that has just read the bound fails to record its timestamp. */
+  stopSharing(): void {
+    if (this.#shared === undefined) return;
+    Atomics.store(this.#shared, BOUND_MS, 0n);
+    Atomics.add(this.#shared, LAST_TS, 1n);
+    this.#readShared();
+    this.#shared = undefined;
+  }
+
+  /** Catches up with the other threads, and returns their last timestamp. */
+  #readShared(): bigint {
+    const last = Atomics.load(this.#shared!, LAST_TS) as Ts;
+    const physicalMs = physicalMsOf(last);
+    const logical = Number(last - composeTs(physicalMs, 0));
+    if (physicalMs > this.#physicalMs || (physicalMs === this.#physicalMs && logical > this.#logical))
+      [this.#physicalMs, this.#logical] = [physicalMs, logical];
+    this.#persistedUpperBoundMs = Number(Atomics.load(this.#shared!, BOUND_MS));
+    return last;
   }
 
   /** Returns the time to pass to `take` and `nextBoundToPersistMs`: the wall clock, unless that is far behind the timestamps. */
@@ -108,6 +151,7 @@ export class TimestampState {
   markBoundPersisted(boundMs: number): void {
     assert(boundMs >= this.#persistedUpperBoundMs, 'the durable bound never goes back');
     this.#persistedUpperBoundMs = boundMs;
+    if (this.#shared !== undefined) Atomics.store(this.#shared, BOUND_MS, BigInt(boundMs));
   }
 
   /**
@@ -115,6 +159,16 @@ export class TimestampState {
    * first.
    */
   take(nowMs: number, count = 1): Ts | undefined {
+    const shared = this.#shared;
+    if (shared === undefined) return this.#take(nowMs, count);
+    for (;;) {
+      const last = this.#readShared();
+      const ts = this.#take(nowMs, count);
+      if (ts === undefined || Atomics.compareExchange(shared, LAST_TS, last, ts) === last) return ts;
+    }
+  }
+
+  #take(nowMs: number, count: number): Ts | undefined {
     assert(count > 0 && count < LOGICALS_PER_MS, 'a batch fits the logical counter');
     let physicalMs = this.#physicalMs;
     let logical = this.#logical;

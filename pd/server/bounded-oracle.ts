@@ -36,6 +36,7 @@ export class DurableTimestampOracle implements TimestampOracle {
 
   /** Refuses all further requests, and lowers the bound. If that fails, the successor only has to wait. */
   stop(): Promise<void> {
+    this.#state.stopSharing();
     this.#stopping ??= this.#boundStorage.lower(this.#state.leastBoundMs).catch(reportIfBug);
     return this.#stopping;
   }
@@ -44,6 +45,11 @@ export class DurableTimestampOracle implements TimestampOracle {
     await this.stop();
     await this.#pendingBoundSave?.catch(reportIfBug);
     await this.#boundStorage.close();
+  }
+
+  /** Returns the memory from which other threads issue timestamps (`ThreadTimestampOracle`). */
+  share(): BigUint64Array {
+    return this.#state.share();
   }
 
   getTs(): ValueOrPromise<Ts> {

@@ -223,6 +223,10 @@ export class PlacementDriver {
     return this.#oracle.getTsBatch(count);
   }
 
+  shareTimestamps(): BigUint64Array {
+    return this.#oracle.share();
+  }
+
   majorityTimeMs(): number | undefined {
     return this.#dependencies.majorityTimeMs?.();
   }

@@ -39,6 +39,11 @@ export class AutomaticReplicaPolicy {
     this.#budget = budget;
   }
 
+  /** The tables that have been read, with or without a replica. */
+  get trackedTables(): Iterable<number> {
+    return this.#usageByTable.keys();
+  }
+
   has(table: number): boolean {
     return this.#usageByTable.get(table)?.hasReplica === true;
   }

@@ -93,6 +93,8 @@ export class ColumnarReplicas implements ColumnarStatus {
   #isSuspended = false;
   /** Changes whenever a table gains or loses its replica. */
   epoch = 0;
+  /** Called after `epoch` has changed. */
+  onChange: (() => void) | undefined;
 
   constructor(env: Env, storage: Storage, catalog: Catalog, settings: ColumnarSettings, assignment?: ShardAssignment) {
     this.#env = env;
@@ -207,7 +209,7 @@ export class ColumnarReplicas implements ColumnarStatus {
           onAck(ack);
           if (this.isAutomatic(table.id)) this.#evictAutomaticReplicas();
         }),
-      changed: () => this.epoch++,
+      changed: () => this.#noteChange(),
       failed: (reason, readyMs) =>
         this.#onReplicaFailed(replica.table, reason, readyMs > BACKOFF_RESET_MS ? 0 : failures),
     });
@@ -237,7 +239,12 @@ export class ColumnarReplicas implements ColumnarStatus {
     if (replica === undefined) return;
     this.#replicas.delete(tableId);
     replica.end(keepsFiles);
+    this.#noteChange();
+  }
+
+  #noteChange(): void {
     this.epoch++;
+    this.onChange?.();
   }
 
   // ---- automatic replicas ----
@@ -327,6 +334,11 @@ export class ColumnarReplicas implements ColumnarStatus {
       ...replica.size,
       vectorIndexes: replica.vectorIndexes,
     }));
+  }
+
+  /** Returns the tables of which `statusOf` has something to say. */
+  knownTableIds(): readonly number[] {
+    return [...new Set([...this.#replicas.keys(), ...(this.#automaticPolicy?.trackedTables ?? [])])];
   }
 
   isReady(tableId: number): boolean {

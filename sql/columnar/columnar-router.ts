@@ -6,7 +6,7 @@
 import type { Ts } from '../../base/index.ts';
 import type { TableInfo } from '../../engine/index.ts';
 import type { ColumnarUnavailableError } from '../offload/failure.ts';
-import type { HelperHandle } from '../offload/helper-host.ts';
+import type { QueryHost } from '../offload/helper-host.ts';
 import type { FragmentStarter } from '../offload/parts.ts';
 import type { ShardedReplicas } from '../offload/task.ts';
 import { needsColumnarReplica } from '../schema/catalog/columnar-replicas.ts';
@@ -21,21 +21,27 @@ export interface ColumnarRoute {
   reach(
     ts: Ts,
     waitLimit: CatchUpWaitLimit,
-  ): Promise<{ readonly host: HelperHandle; readonly nodes?: FragmentStarter | undefined }>;
+  ): Promise<{ readonly host: QueryHost; readonly nodes?: FragmentStarter | undefined }>;
   /** Returns a route to other copies after a node has failed, or undefined if there are none. */
   failover?(error: ColumnarUnavailableError): ColumnarRoute | undefined;
 }
 
+/** The replicas of this server. Another of its threads may manage them. */
+export interface OwnReplicas extends Pick<ColumnarReplicas, 'epoch' | 'tracksReads' | 'note' | 'isReady' | 'statusOf'> {
+  suspend?(isSuspended: boolean): void;
+  untilCaughtUp(tables: readonly number[], ts: Ts, waitLimit: CatchUpWaitLimit): Promise<QueryHost>;
+}
+
 export class ColumnarRouter implements ColumnarStatus {
-  readonly #replicas: ColumnarReplicas;
+  readonly #replicas: OwnReplicas;
   readonly #nodes: ColumnarNodes | undefined;
   readonly #tableRows: (tableId: number) => number;
 
-  constructor(replicas: ColumnarReplicas, nodes: ColumnarNodes | undefined, tableRows: (tableId: number) => number) {
+  constructor(replicas: OwnReplicas, nodes: ColumnarNodes | undefined, tableRows: (tableId: number) => number) {
     this.#replicas = replicas;
     this.#nodes = nodes;
     this.#tableRows = tableRows;
-    if (nodes !== undefined) nodes.onChange = () => replicas.suspend(nodes.hasNodes);
+    if (nodes !== undefined) nodes.onChange = () => replicas.suspend?.(nodes.hasNodes);
   }
 
   #remoteNodes(): ColumnarNodes | undefined {

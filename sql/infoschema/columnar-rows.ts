@@ -5,18 +5,8 @@
 
 import { isVectorIndex, type TableInfo } from '../../engine/index.ts';
 import { columnarReplicasOf, needsColumnarReplica } from '../schema/catalog/columnar-replicas.ts';
-import type { ColumnarReplicaStatus } from '../session/state/columnar-status.ts';
+import { type ColumnarReplicaStatus, NO_REPLICA } from '../session/state/columnar-status.ts';
 import type { RowProvider, RowProviders, VirtualContext } from './virtual-rows.ts';
-
-const NO_REPLICA: ColumnarReplicaStatus = {
-  isAvailable: false,
-  availableReplicas: 0,
-  progress: 0,
-  isAutomatic: false,
-  reason: undefined,
-  memoryBytes: 0,
-  diskBytes: 0,
-};
 
 interface VisibleTable {
   readonly database: string;

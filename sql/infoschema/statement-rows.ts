@@ -4,16 +4,18 @@
  */
 
 import { createHash } from 'node:crypto';
-import { capitalized } from '../../base/index.ts';
+import { capitalized, chain } from '../../base/index.ts';
 import type { DateTime } from '../../engine/index.ts';
 import { maySeeStatementSamples } from '../schema/privilege/system-tables.ts';
 import type { StatementTotals } from '../session/monitoring/account-activity.ts';
 import type { StatementWork } from '../session/monitoring/session-usage.ts';
 import type { StatementSummary } from '../session/monitoring/statement-summaries.ts';
-import { type SummaryReport, summaryReports } from '../session/monitoring/summary-reports.ts';
+import { type SummaryReport, summaryReport } from '../session/monitoring/summary-reports.ts';
+import { allSummaries } from '../session/monitoring/thread-totals.ts';
 import { STATEMENT_COUNTERS } from '../statement/status-counters.ts';
 import {
   entriesOrWarning,
+  type RowProvider,
   type RowProviders,
   timeOf,
   type VirtualContext,
@@ -36,9 +38,16 @@ function timeConverter({ server, statement }: VirtualContext): (monotonicMs: num
   return (monotonicMs) => zonedTime(Math.round((originMs + monotonicMs) * 1000), statement.evaluation.timeZone);
 }
 
-function* digestSummaryRows(context: VirtualContext): Generator<VirtualRow> {
+/** Returns a provider that makes its rows from the summaries of the whole server. */
+function ofSummaries(
+  rows: (context: VirtualContext, summaries: readonly StatementSummary[]) => Iterable<VirtualRow>,
+): RowProvider {
+  return (context) => chain(allSummaries(context.server), (summaries) => rows(context, summaries));
+}
+
+function* digestSummaryRows(context: VirtualContext, summaries: readonly StatementSummary[]): Generator<VirtualRow> {
   const timeAt = timeConverter(context);
-  for (const summary of context.server.summaries.all()) {
+  for (const summary of summaries) {
     const lastSeen = timeAt(summary.lastMs);
     yield {
       SCHEMA_NAME: summary.schema,
@@ -92,9 +101,10 @@ function tidbSummaryRow(summary: SummaryReport, context: VirtualContext): Virtua
   };
 }
 
-function localSummaryRows(context: VirtualContext): VirtualRow[] {
+function localSummaryRows(context: VirtualContext, summaries: readonly StatementSummary[]): VirtualRow[] {
   if (!seesAllStatements(context)) return [];
-  return summaryReports(context.server.summaries).map((summary) => tidbSummaryRow(summary, context));
+  const originMs = context.server.summaries.toEpochMs(0);
+  return summaries.map((summary) => tidbSummaryRow(summaryReport(summary, originMs), context));
 }
 
 async function clusterSummaryRows(context: VirtualContext): Promise<VirtualRow[]> {
@@ -103,10 +113,10 @@ async function clusterSummaryRows(context: VirtualContext): Promise<VirtualRow[]
   return summaries.map((summary) => ({ INSTANCE: summary.instance, ...tidbSummaryRow(summary, context) }));
 }
 
-function* statementErrorRows(context: VirtualContext): Generator<VirtualRow> {
+function* statementErrorRows(context: VirtualContext, summaries: readonly StatementSummary[]): Generator<VirtualRow> {
   if (!seesAllStatements(context)) return;
   const timeAt = timeConverter(context);
-  for (const summary of context.server.summaries.all()) {
+  for (const summary of summaries) {
     if (summary.lastFailure === undefined) continue;
     yield {
       SCHEMA_NAME: summary.schema,
@@ -124,10 +134,10 @@ function* statementErrorRows(context: VirtualContext): Generator<VirtualRow> {
   }
 }
 
-export const digestRows: RowProviders = { events_statements_summary_by_digest: digestSummaryRows };
+export const digestRows: RowProviders = { events_statements_summary_by_digest: ofSummaries(digestSummaryRows) };
 export const statementSummaryRows: RowProviders = {
-  statement_errors: statementErrorRows,
-  statements_summary: localSummaryRows,
+  statement_errors: ofSummaries(statementErrorRows),
+  statements_summary: ofSummaries(localSummaryRows),
   cluster_statements_summary: clusterSummaryRows,
 };
 

@@ -5,6 +5,7 @@
 
 import { LISTED_COMMAND_COUNTERS } from '../session/monitoring/command-counters.ts';
 import { isoMicros } from '../session/monitoring/logs/logged-session.ts';
+import { type StatusTotals, statusTotals } from '../session/monitoring/thread-totals.ts';
 import {
   type CounterName,
   SERVER_COUNTERS,
@@ -12,7 +13,7 @@ import {
   type StatusCounters,
 } from '../statement/status-counters.ts';
 import { applyFilters } from './name-index.ts';
-import type { ShownServices, VirtualContext, VirtualRow } from './virtual-rows.ts';
+import type { VirtualContext, VirtualRow } from './virtual-rows.ts';
 
 const PLACEHOLDER_NAMES: readonly string[] = (
   'Acl_cache_items_count Binlog_cache_disk_use Binlog_cache_use Binlog_stmt_cache_disk_use Binlog_stmt_cache_use ' +
@@ -90,40 +91,42 @@ function valuesOf(counters: StatusCounters, names: readonly CounterName[]): Stat
   return Object.fromEntries(names.map((name) => [name, counters.get(name)]));
 }
 
-function rowLockValues({ status, processes }: ShownServices): Readonly<Record<string, number>> {
-  const current = processes.all().filter(({ transaction }) => transaction.open?.activity?.waitsFor !== undefined);
-  const ended = status.counters.get('Innodb_row_lock_waits');
-  const totalMs = status.counters.get('Innodb_row_lock_time');
+function rowLockValues({
+  counters,
+  rowLockWaits,
+  longestRowLockWaitMs,
+}: StatusTotals): Readonly<Record<string, number>> {
+  const ended = counters.get('Innodb_row_lock_waits');
+  const totalMs = counters.get('Innodb_row_lock_time');
   return {
-    Innodb_row_lock_current_waits: current.length,
+    Innodb_row_lock_current_waits: rowLockWaits,
     Innodb_row_lock_time: Math.round(totalMs),
     Innodb_row_lock_time_avg: Math.round(totalMs / Math.max(1, ended)),
-    Innodb_row_lock_time_max: Math.round(status.longestRowLockWaitMs),
+    Innodb_row_lock_time_max: Math.round(longestRowLockWaitMs),
     Innodb_row_lock_waits: ended,
   };
 }
 
-function serverValues({ server, statement }: VirtualContext): StatusValues {
-  const { status, processes } = server;
-  const { counters, maxUsedConnectionsAtMs: atMs } = status;
+function serverValues({ server, statement }: VirtualContext, totals: StatusTotals): StatusValues {
+  const { status } = server;
+  const { counters, maxUsedConnectionsAtMs: atMs } = totals;
   const localMs = atMs + statement.evaluation.timeZone.offsetSecondsAt(atMs * 1000) * 1000;
-  const all = processes.all();
   return {
     ...valuesOf(counters, SERVER_COUNTERS),
-    ...rowLockValues(server),
+    ...rowLockValues(totals),
     Audit_log_events_lost: server.logs.audit.droppedCount,
     Flush_commands: counters.get('Com_flush'),
     Innodb_page_size: 16_384,
     Innodb_rows_deleted: counters.get('Handler_delete'),
     Innodb_rows_inserted: counters.get('Handler_write'),
     Innodb_rows_updated: counters.get('Handler_update'),
-    Max_used_connections: status.maxUsedConnections,
+    Max_used_connections: totals.maxUsedConnections,
     Max_used_connections_time: isoMicros(Math.floor(localMs) * 1000)
       .slice(0, 19)
       .replace('T', ' '),
-    Prepared_stmt_count: all.reduce((sum, process) => sum + process.preparedStatementCount, 0),
-    Threads_connected: processes.size,
-    Threads_running: all.filter((process) => process.command() !== 'Sleep').length,
+    Prepared_stmt_count: totals.preparedStatements,
+    Threads_connected: totals.connected,
+    Threads_running: totals.running,
     Time_zone_data: server.env.host.timeZoneData ?? '',
     Uptime: status.uptimeSeconds(),
     Uptime_since_flush_status: status.secondsSinceFlush(),
@@ -131,10 +134,10 @@ function serverValues({ server, statement }: VirtualContext): StatusValues {
 }
 
 /** Returns the variables that exist for both scopes. */
-function scopedValues({ server, statement }: VirtualContext, isSession: boolean): StatusValues {
+function scopedValues({ server, statement }: VirtualContext, totals: StatusTotals, isSession: boolean): StatusValues {
   const process = isSession ? server.processes.find(statement.evaluation.session.connectionId()) : undefined;
-  const { counters } = isSession ? statement.usage : server.status;
-  const commands = server.status.counters.names().filter((name) => name.startsWith('Com_'));
+  const { counters } = isSession ? statement.usage : totals;
+  const commands = totals.counters.names().filter((name) => name.startsWith('Com_'));
   const tls = process?.tlsDetails();
   return {
     ...valuesOf(counters, [...SESSION_COUNTERS, ...LISTED_COMMAND_COUNTERS, ...commands]),
@@ -150,7 +153,8 @@ function scopedValues({ server, statement }: VirtualContext, isSession: boolean)
 
 /** Returns the status variables that pass the filters, with their values as text, in the order of their names. */
 export async function statusVariables(context: VirtualContext, isSession: boolean): Promise<VirtualRow[]> {
-  const known = { ...serverValues(context), ...scopedValues(context, isSession) };
+  const totals = await statusTotals(context.server);
+  const known = { ...serverValues(context, totals), ...scopedValues(context, totals, isSession) };
   const binlogNames = context.server.binlog === undefined ? [] : BINLOG_SNAPSHOT_NAMES;
   const all = [...PLACEHOLDER_NAMES, ...binlogNames, ...Object.keys(known)].sort().map((name) => ({ name }));
   const names = applyFilters(all, context.filters('VARIABLE_NAME')).map(({ name }) => name);
@@ -162,8 +166,9 @@ export async function statusVariables(context: VirtualContext, isSession: boolea
 }
 
 /** Returns the rows of information_schema.INNODB_METRICS, whose names begin with their subsystem. */
-export function innodbMetrics({ server }: VirtualContext): VirtualRow[] {
-  const { counters, deadlocks, rowLockTimeouts } = server.status;
+export async function innodbMetrics({ server }: VirtualContext): Promise<VirtualRow[]> {
+  const totals = await statusTotals(server);
+  const { counters, deadlocks, rowLockTimeouts } = totals;
   const counts = {
     dml_reads: counters.get('Innodb_rows_read'),
     dml_inserts: counters.get('Handler_write'),
@@ -171,7 +176,7 @@ export function innodbMetrics({ server }: VirtualContext): VirtualRow[] {
     dml_updates: counters.get('Handler_update'),
     lock_deadlocks: deadlocks,
     lock_timeouts: rowLockTimeouts,
-    ...rowLockValues(server),
+    ...rowLockValues(totals),
   };
   return Object.entries(counts).map(([key, count]) => {
     const name = key.replace('Innodb', 'lock');

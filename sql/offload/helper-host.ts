@@ -39,6 +39,9 @@ export interface QueryInWorker {
   restart?(host: HelperHandle): void;
 }
 
+/** What a query needs of the process in which it runs. */
+export type QueryHost = Pick<HelperHandle, 'start' | 'acknowledgeBytes' | 'serveRead' | 'stop'>;
+
 /** Called when the process has exited, with the queries that were running in it and the error for them. */
 export type WorkerExitHandler = (host: HelperHandle, queries: readonly QueryInWorker[], error: SqlError) => void;
 

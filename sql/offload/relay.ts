@@ -5,7 +5,7 @@ import type { Reader } from '../../tikv-lite/index.ts';
 import type { SelectPlan } from '../execution/executor/select-plan.ts';
 import type { ResultWriter } from '../protocol/mysql/session-port.ts';
 import type { RunningSession, StatementRun } from '../session/state/statement-run.ts';
-import type { HelperHandle } from './helper-host.ts';
+import type { QueryHost } from './helper-host.ts';
 import { encodeUint32 } from './link.ts';
 import { pack } from './packing.ts';
 import type { FragmentStarter } from './parts.ts';
@@ -24,7 +24,7 @@ export interface SelectExecution {
 
 /** Creates the offloaded query, once its reader is available. */
 export type OffloadedQueryFactory = (
-  host: HelperHandle,
+  host: QueryHost,
   reader: Reader | undefined,
   nodes?: FragmentStarter,
 ) => OffloadedQuery;

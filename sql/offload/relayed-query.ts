@@ -8,7 +8,7 @@ import { type Batch, type FieldType, type Operator, sqlErrors } from '../../engi
 import type { EncodedRows } from '../protocol/mysql/session-port.ts';
 import type { RunningSession, StatementRun } from '../session/state/statement-run.ts';
 import { deserializeError } from './failure.ts';
-import type { HelperHandle, QueryInWorker } from './helper-host.ts';
+import type { QueryHost, QueryInWorker } from './helper-host.ts';
 import type { Frame } from './link.ts';
 import { unpack } from './packing.ts';
 import type { QueryReadHandler } from './read-proxy.ts';
@@ -33,7 +33,7 @@ export class OffloadedQuery implements Operator, QueryInWorker {
   readonly body: readonly Uint8Array[];
   /** The reads that are waiting for a response. */
   readonly openCalls = new Set<number>();
-  #host: HelperHandle;
+  #host: QueryHost;
   readonly #readHandler: QueryReadHandler;
   readonly #statement: OffloadedStatement;
   readonly #receivedBatches: ReceivedBatch[] = [];
@@ -45,7 +45,7 @@ export class OffloadedQuery implements Operator, QueryInWorker {
   #wakeConsumer: (() => void) | undefined;
 
   constructor(
-    host: HelperHandle,
+    host: QueryHost,
     reads: QueryReadHandler,
     statement: OffloadedStatement,
     output: readonly FieldType[],
@@ -121,7 +121,7 @@ export class OffloadedQuery implements Operator, QueryInWorker {
   }
 
   /** Restarts the query from the beginning in another helper. */
-  restart(host: HelperHandle): void {
+  restart(host: QueryHost): void {
     this.#hasRestarted = true;
     // The results of these reads are no longer needed.
     this.#readHandler.close().catch(reportIfBug);

@@ -1,11 +1,11 @@
 /** The server's side of a `search` frame. It is cancelled like a query, but has one response and makes no reads. */
 
 import { deserializeError } from './failure.ts';
-import type { HelperHandle } from './helper-host.ts';
+import type { QueryHost } from './helper-host.ts';
 import type { Frame } from './link.ts';
 
 export function requestSearch(
-  host: HelperHandle,
+  host: QueryHost,
   body: readonly Uint8Array[],
   checkInterrupted: () => void,
 ): Promise<Buffer> {

@@ -98,6 +98,10 @@ export class CachedEngine implements KvEngine, KvCache {
     this.#cache = new RangeCache(options.quotaBytes);
   }
 
+  get inner(): KvEngine {
+    return this.#inner;
+  }
+
   get state(): KvEngineState {
     return this.#inner.state;
   }

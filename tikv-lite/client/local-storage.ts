@@ -61,10 +61,8 @@ export class LocalStorage extends ClientStorage {
 
   /** For views and tests: locks held, requests waiting for one, largest read timestamp. */
   get state(): { readonly locks: number; readonly waiting: number; readonly maxTs: Ts } {
-    let locks = 0;
-    for (const region of this.#host.regions) locks += region.lockCount;
     const { deadlocks, maxTs } = this.#host.concurrency;
-    return { locks, waiting: deadlocks.size, maxTs: maxTs.current };
+    return { locks: this.#host.lockCount, waiting: deadlocks.size, maxTs: maxTs.current };
   }
 
   /** Cancels all lock waits and lets other work in progress finish. */

@@ -17,6 +17,8 @@ export interface PackedEntries {
   /** A view of `bytes`. */
   readonly view: DataView;
   readonly places: Int32Array;
+  /** Another thread reuses the buffer, so nothing may refer to it after a read. */
+  readonly isOfOtherThread?: boolean;
   /** Present if the buffer may be reused. It stays unchanged between `hold` and `release`. */
   hold?(): void;
   release?(): void;

@@ -90,7 +90,7 @@ export class PackedPairs {
   addEntries(entries: PackedEntries, from: number, to: number): void {
     const { bytes, view, places } = entries;
     if (to === from + 1 && places[ENTRY_OFFSETS * from + 2]! < 0) return;
-    if (this.bytes === EMPTY_BUFFER) {
+    if (this.bytes === EMPTY_BUFFER && entries.isOfOtherThread !== true) {
       this.bytes = bytes;
       this.#view = view;
       this.#borrowedFrom = entries;

@@ -221,12 +221,14 @@ export class LevelEngine extends LevelReader implements KvEngine {
     if (this.#state !== 'open') {
       if (options.keep === true && this.#state !== 'closed' && operations.length > 0)
         this.#queue.add(memtable, this.#withoutTransient(operations), false);
+      this.observer?.written();
       return Promise.reject(this.#unavailableError());
     }
     if (this.#overflow.isActive) this.#overflow.noteWrite(operations, this.#options.transientPrefix!);
     const lasting = this.#withoutTransient(operations);
     if (lasting.length === 0) return Promise.resolve();
     const batch = this.#queue.add(memtable, lasting, options.sync);
+    this.observer?.written();
     this.#scheduleNextBatch();
     return batch.done;
   }

@@ -42,6 +42,23 @@ export interface LevelReaderOptions extends LevelIo {
   readonly onWarning?: (message: string) => void;
 }
 
+/** What reads see, apart from the transient memtable. */
+export interface EngineContents {
+  /** The one that receives writes comes first. */
+  readonly memtables: readonly Memtable[];
+  readonly version: Version;
+  /** The ranges whose deletion is unfinished. */
+  readonly maskedRanges: readonly KeyRange[];
+}
+
+/** Is told synchronously of each change to what reads see. */
+export interface EngineObserver {
+  /** The first memtable has new entries. */
+  written(): void;
+  /** Undefined means that the engine is damaged. */
+  changed(contents: EngineContents | undefined): void;
+}
+
 const BLOCK_CACHE_BYTES = 64 << 20;
 /** The part of the descriptors for data files that `deferred-unlink.ts` gets. */
 const DEFERRED_UNLINK_SHARE = 1 / 4;
@@ -49,6 +66,7 @@ const MAX_DEFERRED_UNLINKS = 128;
 
 export abstract class LevelReader {
   protected readonly maxDeferredUnlinks: number;
+  protected observer: EngineObserver | undefined;
   readonly #options: LevelReaderOptions;
   readonly #context: ViewContext;
   readonly #tables: LiveTables;
@@ -147,6 +165,17 @@ export abstract class LevelReader {
     this.#memtables = memtables;
     const all = this.#transient === undefined ? memtables : [this.#transient.memtable, ...memtables];
     this.#view = new LsmReadView(this.#context, all, version, this.#mask);
+    this.#notifyObserver();
+  }
+
+  observe(observer: EngineObserver | undefined): void {
+    this.observer = observer;
+    this.#notifyObserver();
+  }
+
+  #notifyObserver(): void {
+    const contents = { memtables: this.#memtables, version: this.version, maskedRanges: this.#mask?.ranges ?? [] };
+    this.observer?.changed(this.#corruptionError === undefined ? contents : undefined);
   }
 
   /** Turns the transient memtable, if there is one, into the newest frozen one, and returns it. */
@@ -319,6 +348,7 @@ export abstract class LevelReader {
     this.#marker.record(error, this.#options.onWarning);
     if (this.#corruptionError === undefined) {
       this.#corruptionError = damagedFileError(this.#options.directory, error.table, error.message);
+      this.#notifyObserver();
       this.onDamage(this.#corruptionError);
     }
     return this.#corruptionError;

@@ -77,6 +77,12 @@ export class Memtable {
   readonly #scratchKeySlice = { view: NO_VIEW, keyStart: 0, keyEnd: 0 };
   readonly #searchPosition: Position = { leaf: 0, slot: 0 };
 
+  /** `shared` is memory of another thread, which holds the entries for `addShared`. */
+  constructor(shared?: Pick<PackedEntries, 'bytes' | 'view'>) {
+    if (shared !== undefined)
+      this.#chunks.push({ bytes: shared.bytes, view: shared.view, places: this.#offsets, isOfOtherThread: true });
+  }
+
   /** The number of entries, including superseded ones. */
   get count(): number {
     return this.#count;
@@ -96,6 +102,13 @@ export class Memtable {
       if (operation.kind === 'run') this.#addSortedBatch(operation);
       else this.#copyOperation(operation);
     }
+    if (this.#count - this.#indexedCount >= MAX_UNINDEXED_ENTRIES) this.#updateIndex();
+  }
+
+  /** Adds an entry that lies in the shared memory, where its value follows its key. A deletion has the length −1. */
+  addShared(keyStart: number, keyLength: number, valueLength: number): void {
+    const keyEnd = keyStart + keyLength;
+    this.#append(0, keyStart, keyEnd, valueLength < 0 ? -1 : keyEnd, keyEnd + Math.max(0, valueLength));
     if (this.#count - this.#indexedCount >= MAX_UNINDEXED_ENTRIES) this.#updateIndex();
   }
 

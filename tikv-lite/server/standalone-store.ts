@@ -44,6 +44,8 @@ export interface StandaloneStore {
   readonly node: StoreNode;
   /** Returns timestamps synchronously while its reserved window lasts. */
   readonly pd: PdClient;
+  /** Returns the memory from which other threads issue timestamps. */
+  shareTimestamps(): BigUint64Array;
   /** The active feature version. It does not change while the store is open. */
   readonly featureVersion: number;
   /** The change feed of this store. */
@@ -151,7 +153,14 @@ async function openLockedDirectory(
       pd,
       timers: env.timers,
     });
-    return { node, pd, featureVersion: node.features.version, feed, close };
+    return {
+      node,
+      pd,
+      shareTimestamps: () => driver.shareTimestamps(),
+      featureVersion: node.features.version,
+      feed,
+      close,
+    };
   } catch (error) {
     await close();
     throw error;

@@ -4,12 +4,20 @@
  */
 
 import type { Clock, Ts, ValueOrPromise } from '../../base/index.ts';
+import type { PrewriteRequest } from '../mvcc/commands/prewrite.ts';
 import { MaxTs } from '../mvcc/max-ts.ts';
 import { CommittedTransactions } from './committed-transactions.ts';
 import { DeadlockDetector } from './deadlock.ts';
 import type { DeadlockService } from './deadlock-service.ts';
 import type { DeferredCommits } from './deferred-commits.ts';
 import { PushedTransactions } from './pushed-transactions.ts';
+
+/** Tells readers on other threads of the keys that may be locked. */
+export interface PrewriteAnnouncer {
+  /** Must be called before the prewrite reads max_ts. Returns the number for `end`. */
+  announce(request: PrewriteRequest): number;
+  end(announcement: number, mayLeaveLocks: boolean): void;
+}
 
 export class ConcurrencyManager {
   readonly maxTs = new MaxTs();
@@ -18,6 +26,7 @@ export class ConcurrencyManager {
   deadlockService: DeadlockService | undefined;
   /** Absent where every commit is proposed at once. */
   deferredCommits: DeferredCommits | undefined;
+  announcer: PrewriteAnnouncer | undefined;
   readonly committed = new CommittedTransactions();
   /** Transactions of remote clients that have released their range locks. A late request of theirs is refused. */
   readonly endedRangeHolders = new CommittedTransactions();

@@ -93,6 +93,8 @@ export interface StoreClient {
   ): ValueOrPromise<RegionReply<M>>;
   /** Returns the shortcuts of a region that this process serves. Absent if the process has no store. */
   fastPathsOf?(context: RequestContext): RegionFastPaths | undefined;
+  /** Present if this thread reads the stores' memory, so that only locks and writes need a message. See `OwnStore.peek`. */
+  peek?(key: Key): Uint8Array | undefined;
   /** Whether nearly all recent calls went to the store of this process. */
   readonly areCallsLocal?: boolean;
   /**

@@ -3,7 +3,7 @@
  * lock table in one synchronous step, before it is proposed. If the proposal fails, the locks are withdrawn.
  */
 
-import { chain, type Key, NO_TS, type Ts, type ValueOrPromise } from '../../base/index.ts';
+import { chain, type Key, NO_TS, type Ts, type ValueOrPromise, withFinally } from '../../base/index.ts';
 import { rangeContains } from '../kv/key-tree.ts';
 import type { Changes } from '../mvcc/changes.ts';
 import { keysLookedAt, type PrewriteRequest, type PrewriteResult, prewrite } from '../mvcc/commands/prewrite.ts';
@@ -29,6 +29,21 @@ export class LeaderPrewrites {
   }
 
   run(request: PrewriteRequest): ValueOrPromise<PrewriteReply> {
+    const { announcer } = this.#context.concurrency;
+    if (announcer === undefined) return this.#run(request);
+    const announcement = announcer.announce(request);
+    let mayLeaveLocks = true;
+    const noteOutcome = (reply: PrewriteReply): PrewriteReply => {
+      mayLeaveLocks = reply.kind === 'prewritten';
+      return reply;
+    };
+    return withFinally(
+      () => chain(this.#run(request), noteOutcome),
+      () => announcer.end(announcement, mayLeaveLocks),
+    );
+  }
+
+  #run(request: PrewriteRequest): ValueOrPromise<PrewriteReply> {
     const reserved = this.#context.reservations.reservationForPrewrite(request);
     if (reserved !== undefined)
       return this.#context.reservations

@@ -116,6 +116,14 @@ export class LockTable implements LockView {
     return ranges;
   }
 
+  /** Returns ranges that cover all prewrite locks. Guards may be left out. */
+  prewrittenRanges(): readonly BoundedRange[] {
+    const ranges = [...this.stored.transactions()].map(({ first, last }) => ({ start: first, end: nextKey(last) }));
+    const keys = [...this.#writtenLocksByKey.entries()].flatMap(([key, { isGuard }]) => (isGuard === true ? [] : key));
+    if (keys.length > MAX_LISTED_LOCKS) return [...ranges, { start: keys[0]!, end: nextKey(keys.at(-1)!) }];
+    return [...ranges, ...keys.map((key) => ({ start: key, end: nextKey(key) }))];
+  }
+
   /** Like `mayBlock`, for one key. */
   mayBlockKey(key: Key, ts: Ts): boolean {
     const lock = this.prewriteOrOnePhaseLock(key);

@@ -97,6 +97,10 @@ export class RegionHost implements RegionObserver {
     this.concurrency.isAbandoned = isAbandoned;
   }
 
+  get lockCount(): number {
+    return this.regions.reduce((sum, region) => sum + region.lockCount, 0);
+  }
+
   /** The lock waits in the regions led here. */
   get lockWaits(): readonly LockWait[] {
     return this.regions.flatMap((region) => region.waits.currentWaits());

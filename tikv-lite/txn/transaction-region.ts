@@ -112,11 +112,19 @@ export class TransactionRegion extends LeaderReads implements RegionService, Reg
     return runCoprocessor(this, request);
   }
 
+  /** Returns ranges that cover the locks in the lock column family. Throws RegionError unless the region serves. */
+  prewrittenRanges(): readonly KeyRange[] {
+    this.lifecycle.read();
+    return this.#context.locks.prewrittenRanges();
+  }
+
   // Writes.
 
   reserveCommit(request: ReserveCommitRequest): Ts {
     checkKeys(this.#context.kv, request.keys);
     this.lifecycle.read();
+    // Readers on other threads would not see a reservation.
+    if (this.#context.concurrency.announcer !== undefined) return NO_TS;
     // A reservation takes latches, so its prewrite cannot wait for the throttle.
     return this.lifecycle.isMaxTsSynced && this.#context.kv.activeThrottle === undefined
       ? this.#context.reservations.reserve(request, this.#context.kv.epoch.version)

@@ -108,6 +108,10 @@ class RealFile implements DiskFile {
     this.#handle = handle;
   }
 
+  get descriptor(): number {
+    return this.#handle.fd;
+  }
+
   size(): Promise<number> {
     return withDiskErrors(this.path, async () => (await this.#handle.stat()).size);
   }
@@ -299,6 +303,8 @@ export const realDisk: Disk = {
       const direct = options.isStreamed === true ? await DirectIoWriter.open(path) : undefined;
       return direct === undefined ? new RealFile(path, handle) : new DirectIoFile(path, handle, direct);
     }),
+
+  borrow: (path, fd) => new RealFile(path, { fd, close: () => Promise.resolve() } as fs.FileHandle),
 
   readFile: (path) =>
     withDiskErrors(path, async () => {

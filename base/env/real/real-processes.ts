@@ -8,8 +8,10 @@
  */
 
 import { spawn } from 'node:child_process';
+import { closeSync, fstatSync, readdirSync } from 'node:fs';
 import { connect, Socket } from 'node:net';
 import { Worker } from 'node:worker_threads';
+import { tryOr } from '../../bugs.ts';
 import type { Connection } from '../env.ts';
 import {
   type ChildProcess,
@@ -144,9 +146,20 @@ function startParentWatchdog(): Uint32Array {
   return slots;
 }
 
+/**
+ * Node does not set close-on-exec for a socket that has moved between threads, so a child inherits the clients of its
+ * parent's SQL threads. They would not see their connections close.
+ */
+function closeInheritedClients(): void {
+  if (runtime !== 'node' || process.platform !== 'linux') return;
+  for (const fd of tryOr([], () => readdirSync('/proc/self/fd').map(Number)))
+    if (fd > WATCHDOG_PIPE_FD && tryOr(false, () => fstatSync(fd).isSocket())) closeSync(fd);
+}
+
 /** Called in a child process, or in a worker thread that replaces one. The child exits as soon as its parent does. */
 export function connectToParent(): ParentLink {
   const thread = parentThreadLink();
+  if (thread === undefined) closeInheritedClients();
   const slots = thread === undefined ? startParentWatchdog() : (thread.data as Uint32Array);
   return {
     connection:

@@ -1,13 +1,16 @@
 /** Starts worker threads. A thread shares the address space of its process, but has its own heap and event loop. */
 
+import { Socket } from 'node:net';
+import { deserialize, serialize } from 'node:v8';
 import { type MessagePort, parentPort, Worker, workerData } from 'node:worker_threads';
+import type { BatchPort } from '../../threads/thread-link.ts';
 import type { Connection } from '../env.ts';
 import { MAX_REMEMBERED_INTERRUPTS, type Processes } from '../processes.ts';
 import type { ParentThreadLink, Thread, ThreadPort } from '../threads.ts';
 
 function wrapMessagePort(port: Worker | MessagePort): ThreadPort {
   return {
-    send: (message, moved) => port.postMessage(message, moved),
+    send: (message, moved) => port.postMessage(message, moved as ArrayBuffer[] | undefined),
     onMessage: (listener) => {
       (port as MessagePort).on('message', listener);
       // Adding a message listener undoes `unref`, and the thread would keep the process alive.
@@ -36,6 +39,22 @@ export function startThread(script: string, heapMegabytes: number, data: unknown
 /** Returns the link to the thread that started this one, or undefined in the main thread. */
 export function parentThreadLink(): ParentThreadLink | undefined {
   return parentPort === null ? undefined : { port: wrapMessagePort(parentPort), data: workerData };
+}
+
+/** Whether `ThreadPort.send` can move a TCP socket that has not been read yet, as from Node 24.24 on. */
+export function canMoveSockets(): boolean {
+  return Object.getOwnPropertySymbols(Socket.prototype).some((key) => key.description === 'messaging_transfer_symbol');
+}
+
+/** Sends batches as bytes, because structured cloning would copy the whole buffer of every view. Other messages pass by. */
+export function batchesOver(port: ThreadPort): BatchPort {
+  return {
+    send: (batch) => port.send(serialize(batch)),
+    onMessage: (listener) =>
+      port.onMessage((message) => {
+        if (message instanceof Uint8Array) listener(deserialize(message));
+      }),
+  };
 }
 
 /** There is no backpressure: every write is posted to the other side at once. */

@@ -25,6 +25,11 @@ export const ACKNOWLEDGEMENT_POLL_MS = 10;
 /** How long a schema change keeps waiting while the gateway records cannot be read. */
 const MAX_OUTAGE_WAIT_MS = 60_000;
 
+/** Evicts a gateway that is known to have ended, or else all gateways, so that nothing waits for their leases. */
+export function evictEndedGateways(env: Env, storage: Storage, gatewayId?: string): Promise<void> {
+  return new Membership(env, storage).evictEnded(gatewayId);
+}
+
 export class Membership {
   readonly gatewayId: string;
   readonly features = new ClusterGatewayFeatures(() => this.gateways());
@@ -103,6 +108,11 @@ export class Membership {
     for (const { gatewayId, leaseUntil } of gateways.values()) if (leaseUntil < ts) gone.add(gatewayId);
     gone.delete(this.gatewayId);
     for (const gatewayId of gone) await this.#removeGateway(gatewayId, { onlyExpired: true });
+  }
+
+  async evictEnded(only: string | undefined): Promise<void> {
+    for (const { gatewayId } of await this.gateways())
+      if (only === undefined || gatewayId === only) await this.#removeGateway(gatewayId, { onlyExpired: false });
   }
 
   async #removeGateway(gatewayId: string, { onlyExpired }: { readonly onlyExpired: boolean }): Promise<void> {

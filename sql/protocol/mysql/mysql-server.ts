@@ -3,7 +3,7 @@
  * shutdown.
  */
 
-import { createServer, type Server } from 'node:net';
+import { createServer, type Server, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { createSecureContext, type SecureContext } from 'node:tls';
 import {
@@ -109,10 +109,13 @@ export class MySqlServer {
   }
 
   #newListener(isUnixSocket: boolean): Server {
-    const server = createServer({ noDelay: true }, (socket) => {
+    const { handOver } = this.#host.options;
+    const pauseOnConnect = handOver !== undefined && !isUnixSocket;
+    const server = createServer({ noDelay: true, pauseOnConnect }, (socket) => {
       // libuv accepts one client per event-loop iteration, and thousands may be waiting.
       this.#host.env.timers.scheduler.skipNextSlice();
-      this.accept(socket, isUnixSocket);
+      if (!pauseOnConnect) this.accept(socket, isUnixSocket);
+      else if (this.#isFull || !handOver(socket)) this.acceptPaused(socket);
     });
     this.#listeners.push(server);
     return server;
@@ -125,6 +128,10 @@ export class MySqlServer {
 
   get connectionCount(): number {
     return this.#connections.size;
+  }
+
+  get #isFull(): boolean {
+    return this.#connections.size + (this.#host.options.connectionsElsewhere?.() ?? 0) >= this.connectionLimit;
   }
 
   /** The smaller of max_connections and the process's own limit. */
@@ -186,13 +193,19 @@ export class MySqlServer {
       socket.destroy();
       return;
     }
-    if (this.#connections.size >= this.connectionLimit) {
+    if (this.#isFull) {
       this.#host.sessions.counters?.add('Connection_errors_max_connections');
       connection.refuse(transport, sqlErrors.conCountError());
       return;
     }
     this.#connections.add(connection);
     connection.start(transport);
+  }
+
+  /** Serves a TCP client whose socket has not been read yet. */
+  acceptPaused(socket: Socket): void {
+    this.accept(socket);
+    socket.resume();
   }
 
   /** Allocates a unique connection id for a client of any protocol. */

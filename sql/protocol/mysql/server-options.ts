@@ -1,5 +1,7 @@
 /** The options of the MySQL protocol server: address, limits, certificates and callbacks. */
 
+import type { Socket } from 'node:net';
+
 export interface TlsCredentials {
   /** PEM. */
   readonly key: string;
@@ -28,6 +30,10 @@ export interface MySqlServerOptions {
   readonly version: string;
   /** The process's own connection limit. `SessionFactory.maxConnections` may be lower. */
   readonly maxConnections: number;
+  /** Is offered each new TCP socket before it is read. Returns true if another thread serves it. */
+  readonly handOver?: ((socket: Socket) => boolean) | undefined;
+  /** Returns the number of sockets that were handed over and are open. They count against the limits. */
+  readonly connectionsElsewhere?: (() => number) | undefined;
   readonly connectTimeoutMs: number;
   /** If absent, every PROXY protocol header is refused. */
   readonly proxyProtocol?: ProxyProtocolOptions | undefined;

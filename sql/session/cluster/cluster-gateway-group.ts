@@ -3,7 +3,7 @@
  * 11 bits of server id, 20 bits of local id, and a zero bit.
  */
 
-import type { ValueOrPromise } from '../../../base/index.ts';
+import { chain, type ValueOrPromise } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import type { ClusterCoordination } from '../../coordination/cluster-coordination.ts';
 import type { AnalyzeJob } from '../../schema/statistics/analyze-jobs.ts';
@@ -15,6 +15,7 @@ import {
   transactionReports,
 } from '../monitoring/locks/transaction-reports.ts';
 import type { SlowStatement } from '../monitoring/logs/slow-log.ts';
+import type { PeerThreads } from '../monitoring/peer-threads.ts';
 import type { ActivityTag, MetadataLockReport } from '../monitoring/process-list.ts';
 import { type SummaryReport, summaryReports } from '../monitoring/summary-reports.ts';
 import type { RegisteredReplica, ReplicaIdentity } from '../replication/replica-list.ts';
@@ -63,11 +64,20 @@ type GatewayRequest =
   /** Announces that a replica has reconnected to another gateway. */
   | { readonly kind: 'replica-moved'; readonly replica: ReplicaIdentity; readonly startedTs?: string | undefined };
 
+/** The threads of one process ask each other directly, instead of through the KV store. */
+const GATEWAY_TOPIC = 'gateway';
+
+interface AddressedRequest {
+  readonly to: string;
+  readonly question: GatewayRequest;
+}
+
 export class ClusterGatewayGroup implements GatewayGroup, HttpPeers {
   readonly httpPeers = this;
   ownHttpPeer: (() => Promise<HttpPeer>) | undefined;
   readonly #cluster: ClusterCoordination;
   readonly #sharesPort: boolean;
+  readonly #threads: PeerThreads | undefined;
   readonly #local: LocalGatewayServices;
   #lastLocalConnectionId = 0;
 
@@ -75,12 +85,22 @@ export class ClusterGatewayGroup implements GatewayGroup, HttpPeers {
   constructor(
     cluster: ClusterCoordination,
     local: LocalGatewayServices,
-    { sharesPort }: { readonly sharesPort: boolean },
+    { sharesPort, threads }: { readonly sharesPort?: boolean | undefined; readonly threads?: PeerThreads | undefined },
   ) {
     this.#cluster = cluster;
-    this.#sharesPort = sharesPort;
+    this.#sharesPort = sharesPort === true || threads !== undefined;
+    this.#threads = threads;
     this.#local = local;
     cluster.rpc.setDefaultHandler((body) => this.#handleRequest(body as GatewayRequest));
+    threads?.answer(GATEWAY_TOPIC, ({ to, question }: AddressedRequest) =>
+      to === this.gatewayId ? chain(this.#handleRequest(question), (reply) => reply ?? null) : undefined,
+    );
+  }
+
+  /** Returns undefined if the gateway does not respond. */
+  #send(to: string, question: GatewayRequest): Promise<unknown> {
+    const request: AddressedRequest = { to, question };
+    return this.#threads?.askAny(GATEWAY_TOPIC, request) ?? this.#cluster.rpc.sendRequest(to, question, RPC_TIMEOUT_MS);
   }
 
   get gatewayId(): string {
@@ -101,7 +121,7 @@ export class ClusterGatewayGroup implements GatewayGroup, HttpPeers {
     const address = await this.#addressOf(gatewayId);
     if (address === undefined) return undefined;
     const question: GatewayRequest = { kind: 'http-peer' };
-    const peer = await this.#cluster.rpc.sendRequest(gatewayId, question, RPC_TIMEOUT_MS);
+    const peer = await this.#send(gatewayId, question);
     if (peer === undefined) throw sqlErrors.unknownError(`gateway ${address} did not respond`);
     return (peer as HttpPeer | null) ?? undefined;
   }
@@ -128,7 +148,7 @@ export class ClusterGatewayGroup implements GatewayGroup, HttpPeers {
       tag === undefined
         ? { kind: 'kill', connectionId, target }
         : { kind: 'kill-during', id: connectionId, target, tag };
-    const isKilled = await this.#cluster.rpc.sendRequest(gateway.gatewayId, question, RPC_TIMEOUT_MS);
+    const isKilled = await this.#send(gateway.gatewayId, question);
     if (isKilled === undefined) throw sqlErrors.unknownError(`gateway ${gateway.address} did not respond`);
     if (isKilled !== true) throw sqlErrors.noSuchThread(connectionId);
   }
@@ -168,7 +188,9 @@ export class ClusterGatewayGroup implements GatewayGroup, HttpPeers {
 
   async reports(request?: DetailRequest): Promise<readonly MemberReport[]> {
     const lists = await this.#broadcast<readonly MemberReport[]>({ kind: 'reports', request });
-    return lists.map(([instance, [report]]) => {
+    // Only the first thread reports on the process. The others add the details that they have of their own sessions.
+    const shown = this.#threads === undefined ? lists : lists.filter(([, list]) => list.length > 0);
+    return shown.map(([instance, [report]]) => {
       const unknown = { statusAddress: '', version: '', startedAtMs: 0, config: {}, load: [] };
       return { ...unknown, ...report, isDown: report === undefined, type: 'tidb', instance };
     });
@@ -179,7 +201,11 @@ export class ClusterGatewayGroup implements GatewayGroup, HttpPeers {
   }
 
   async slowStatements(): Promise<readonly OnInstance<SlowStatement>[]> {
-    const lists = await this.#broadcast<readonly SlowStatement[]>({ kind: 'slow-statements' });
+    // Threads share their log.
+    const lists =
+      this.#threads === undefined
+        ? await this.#broadcast<readonly SlowStatement[]>({ kind: 'slow-statements' })
+        : [[this.#local.address, await this.#slowStatements()] as const];
     return lists.flatMap(([instance, list]) => list.map((entry) => ({ ...entry, instance })));
   }
 
@@ -207,12 +233,10 @@ export class ClusterGatewayGroup implements GatewayGroup, HttpPeers {
       ask: (question: GatewayRequest) => Promise<readonly Entry[] | undefined>,
     ) => Promise<readonly Entry[] | undefined>,
   ): Promise<ClusterList<Entry>> {
-    const { membership, rpc } = this.#cluster;
+    const { membership } = this.#cluster;
     const send = (gatewayId: string, question: GatewayRequest): unknown => {
       if (gatewayId === this.gatewayId) return this.#handleRequest(question);
-      return membership.features.has('gateway-monitoring')
-        ? rpc.sendRequest(gatewayId, question, RPC_TIMEOUT_MS)
-        : undefined;
+      return membership.features.has('gateway-monitoring') ? this.#send(gatewayId, question) : undefined;
     };
     const gateways = (await membership.gateways()).filter(({ hasClients }) => hasClients !== false);
     const lists = await Promise.all(
@@ -261,9 +285,7 @@ export class ClusterGatewayGroup implements GatewayGroup, HttpPeers {
     return Promise.all(
       gateways.map(async (gateway) => {
         const { gatewayId, address } = gateway;
-        const list = isOwn(gateway)
-          ? await this.#handleRequest(question)
-          : await this.#cluster.rpc.sendRequest(gatewayId, question, RPC_TIMEOUT_MS);
+        const list = isOwn(gateway) ? await this.#handleRequest(question) : await this.#send(gatewayId, question);
         return [address, (Array.isArray(list) ? list : []) as unknown as List] as const;
       }),
     );
@@ -295,7 +317,10 @@ export class ClusterGatewayGroup implements GatewayGroup, HttpPeers {
         .slice(0, MAX_LISTED_METADATA_LOCKS);
     if (question.kind === 'deadlock') return deadlocks.latest === undefined ? [] : [deadlocks.latest];
     if (question.kind === 'replicas') return replicas.registered();
-    if (question.kind === 'reports') return members === undefined ? [] : Promise.all([members.own(question.request)]);
+    if (question.kind === 'reports') {
+      const isShown = ({ details }: MemberReport): boolean => this.#threads?.isFirst !== false || details !== undefined;
+      return members?.own(question.request).then((report) => [report].filter(isShown)) ?? [];
+    }
     if (question.kind === 'slow-statements') return this.#slowStatements();
     if (question.kind === 'statement-summaries')
       return summaryReports(this.#local.summaries, question.afterId, SUMMARIES_PER_RPC);

@@ -14,10 +14,11 @@ import type { GatewayGroup, LocalGatewayServices } from '../cluster/gateway-grou
 import type { SharedGlobals, SharedGlobalsOptions } from '../cluster/shared-globals.ts';
 import { AccountActivities } from '../monitoring/account-activity.ts';
 import { DeadlockLog, MAX_REPORTED_LOCK_BYTES } from '../monitoring/locks/deadlock-log.ts';
-import { defaultLogFiles, ServerLogs } from '../monitoring/logs/server-logs.ts';
+import { defaultLogFiles, ServerLogs, type ServerLogsOptions } from '../monitoring/logs/server-logs.ts';
 import { ProcessList } from '../monitoring/process-list.ts';
 import { ServerStatus } from '../monitoring/server-status.ts';
 import { StatementSummaries } from '../monitoring/statement-summaries.ts';
+import { shareTotals } from '../monitoring/thread-totals.ts';
 import { BindingStore } from '../plan-bindings/binding-store.ts';
 import { PlanCache } from '../plan-cache/plan-cache.ts';
 import { PlanCacheCounts } from '../plan-cache/prepared-plans.ts';
@@ -47,6 +48,8 @@ export interface SessionLayerOptions extends ServerServices {
   readonly advertisedHost?: string | undefined;
   /** Clients cannot choose their gateway, so the process list covers all gateways. */
   readonly sharesPort?: boolean | undefined;
+  /** Present if another thread writes the statement logs. */
+  readonly sharedLogFile?: ServerLogsOptions['sharedFile'];
   /** Distinguishes gateways that have no MySQL port of their own. */
   readonly advertisedPort?: number | undefined;
   /** Shoal's own version, with which the version string ends. */
@@ -125,7 +128,7 @@ export async function openServerContext(
   ]);
   const globals = new GlobalVariables(fixed, computedBinlogVariables(binlog));
   const shares = memoryShares(env.host);
-  const processes = new ProcessList(env.clock);
+  const processes = new ProcessList(env.clock, (size) => options.threads?.noteSessions(size));
   const replicas = new ReplicaList();
   userLocks.onLocksLost((connectionId) => processes.find(connectionId)?.kill('connection'));
   const persisted = new PersistedVariables(storage);
@@ -146,7 +149,14 @@ export async function openServerContext(
     isShared: coordination.isShared,
   });
   resources.setConcurrencyLimit(globals.number('innodb_thread_concurrency'));
-  const logs = new ServerLogs({ env, globals, status, version: announcedVersion.text, directory });
+  const logs = new ServerLogs({
+    env,
+    globals,
+    status,
+    version: announcedVersion.text,
+    directory,
+    sharedFile: options.sharedLogFile,
+  });
   const accounts = await AccountStore.open(storage, coordination.features, settings);
   accounts.hasLiteralDatabaseGrants = globals.number('partial_revokes') === 1;
   const deadlocks = new DeadlockLog({
@@ -224,6 +234,7 @@ export async function openServerContext(
     transfers: options.transfers,
     cluster: options.cluster,
     members,
+    threads: options.threads,
     offload,
     columnar: options.columnarStatus,
     binlog,
@@ -240,6 +251,7 @@ export async function openServerContext(
       return announcedVersion.text;
     },
   };
+  shareTotals(context);
   const { memoryBudget, transfers } = options;
   memoryBudget?.trackStatementUsage(context.memory);
   if (transfers !== undefined) memoryBudget?.trackUsage('transfers', () => transfers.usedBytes);

@@ -100,7 +100,8 @@ export class SqlSessionFactory implements SessionFactory<ClientSession> {
     const isNew = processes.find(identity.connectionId) === undefined;
     const isAdmin = access.hasGlobalPrivilege('CONNECTION_ADMIN', 'SUPER');
     if (!isAdmin && globals.number('offline_mode') === 1) throw sqlErrors.serverOfflineMode();
-    const excess = isNew ? processes.size + 1 - globals.number('max_connections') : 0;
+    const elsewhere = this.#server.threads?.sessionsElsewhere ?? 0;
+    const excess = isNew ? processes.size + elsewhere + 1 - globals.number('max_connections') : 0;
     const isFull = !processes.evictIdle(excess, accountName(account.user, account.host), 'server');
     if (isFull && !isAdmin) {
       status.counters.add('Connection_errors_max_connections');
@@ -119,7 +120,7 @@ export class SqlSessionFactory implements SessionFactory<ClientSession> {
     this.#server.logs.logConnect(process.logFields, { tls: identity.tls, errno: 0, attributes: identity.attributes });
     activities.of(identity.user, identity.host).connections++;
     status.counters.add('Connections');
-    status.noteOpenConnections(processes.size);
+    status.noteOpenConnections(processes.size + elsewhere);
     // An account with an expired password must be able to connect in order to change it.
     if (!isAdmin && !login.limits.isExpired) await this.#runInitConnect(session, identity);
     return session;

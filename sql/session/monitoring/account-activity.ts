@@ -43,7 +43,7 @@ export class StatementTotals {
   }
 
   /** Adds the counts of `other`. */
-  merge(other: StatementTotals): void {
+  merge(other: Omit<StatementTotals, 'add' | 'merge'>): void {
     this.count += other.count;
     this.errors += other.errors;
     this.warnings += other.warnings;

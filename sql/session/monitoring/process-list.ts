@@ -104,16 +104,20 @@ export class ProcessList {
   readonly idle = new IdleSessions<Process>();
   readonly #processes = new Map<number, Process>();
   /** Internal sessions share one connection id, so `#processes` has only the newest of them. */
+  readonly #onSize: ((size: number) => void) | undefined;
   readonly #internalProcesses = new Set<Process>();
   readonly #clock: Clock;
 
-  constructor(clock: Clock) {
+  /** `onSize` is told each new number of connections. */
+  constructor(clock: Clock, onSize?: (size: number) => void) {
     this.#clock = clock;
+    this.#onSize = onSize;
   }
 
   add(process: Process): void {
     this.#processes.set(process.connectionId, process);
     if (process.connectionId === INTERNAL_CONNECTION_ID) this.#internalProcesses.add(process);
+    this.#onSize?.(this.size);
   }
 
   /** Removes the process unless it was replaced, because COM_CHANGE_USER opens a new session with the same id. */
@@ -121,6 +125,7 @@ export class ProcessList {
     if (this.#processes.get(process.connectionId) === process) this.#processes.delete(process.connectionId);
     this.#internalProcesses.delete(process);
     this.idle.mark(process, undefined);
+    this.#onSize?.(this.size);
   }
 
   /** Closes `count` idle sessions, which stop counting as connections at once. Returns false if there are too few. */

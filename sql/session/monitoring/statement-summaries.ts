@@ -41,6 +41,14 @@ export interface FailedStatement extends StatementFailure {
   readonly atMs: number;
 }
 
+/** A summary as a message to another thread, whose monotonic clock may have another origin. */
+export interface SentSummary {
+  readonly fields: Omit<StatementSummary, 'event'>;
+  readonly latencyHistogram: Uint32Array | undefined;
+  /** The Unix time at which the sender's monotonic clock was 0. */
+  readonly originMs: number;
+}
+
 export class StatementSummary extends StatementTotals {
   /** Ascends in the order in which a server lists its summaries. */
   readonly id: number;
@@ -69,6 +77,23 @@ export class StatementSummary extends StatementTotals {
     this.text = text;
     this.sample = sample;
     this.mayLock = text === null || LOCKING_STATEMENT.test(text);
+  }
+
+  /** Returns a copy that shares nothing with the original. */
+  static fromSent({ fields, latencyHistogram, originMs }: SentSummary, ownOriginMs: number): StatementSummary {
+    const { id, schema, text, sample, sampleMode, lastFailure } = fields;
+    const shiftMs = originMs - ownOriginMs;
+    const summary = new StatementSummary(id, schema, text, sample, sampleMode);
+    summary.merge(fields);
+    summary.firstMs = fields.firstMs + shiftMs;
+    summary.lastMs = fields.lastMs + shiftMs;
+    summary.lastFailure = lastFailure && { ...lastFailure, atMs: lastFailure.atMs + shiftMs };
+    summary.#latencyHistogram = latencyHistogram?.slice();
+    return summary;
+  }
+
+  toSent(originMs: number): SentSummary {
+    return { fields: this, latencyHistogram: this.#latencyHistogram, originMs };
   }
 
   /** The kind of statement, as performance_schema names it. */

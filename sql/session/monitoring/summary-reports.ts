@@ -29,12 +29,15 @@ export interface SummaryReport
 export function summaryReports(summaries: StatementSummaries, afterId = -1, limit?: number): SummaryReport[] {
   const originMs = summaries.toEpochMs(0);
   const listed = summaries.all().filter(({ id }) => id > afterId);
-  return listed.slice(0, limit).map((summary) => {
-    const { id, schema, text, sample, event, firstMs, lastMs } = summary;
-    const { count, errors, warnings, totalMs, leastMs, mostMs, rowsAffected, rowsSent, rowsExamined } = summary;
-    return {
-      ...{ id, schema, text, sample, event, firstSeenMs: originMs + firstMs, lastSeenMs: originMs + lastMs },
-      ...{ count, errors, warnings, totalMs, leastMs, mostMs, rowsAffected, rowsSent, rowsExamined },
-    };
-  });
+  return listed.slice(0, limit).map((summary) => summaryReport(summary, originMs));
+}
+
+/** `originMs` is the Unix time at which the monotonic clock was 0. */
+export function summaryReport(summary: StatementSummary, originMs: number): SummaryReport {
+  const { id, schema, text, sample, event, firstMs, lastMs } = summary;
+  const { count, errors, warnings, totalMs, leastMs, mostMs, rowsAffected, rowsSent, rowsExamined } = summary;
+  return {
+    ...{ id, schema, text, sample, event, firstSeenMs: originMs + firstMs, lastSeenMs: originMs + lastMs },
+    ...{ count, errors, warnings, totalMs, leastMs, mostMs, rowsAffected, rowsSent, rowsExamined },
+  };
 }

@@ -27,6 +27,16 @@ export interface ColumnarReplicaStatus {
   readonly vectorIndexes?: readonly VectorIndexRows[] | undefined;
 }
 
+export const NO_REPLICA: ColumnarReplicaStatus = {
+  isAvailable: false,
+  availableReplicas: 0,
+  progress: 0,
+  isAutomatic: false,
+  reason: undefined,
+  memoryBytes: 0,
+  diskBytes: 0,
+};
+
 export interface ColumnarStatus {
   statusOf(table: TableInfo): ColumnarReplicaStatus;
 }

@@ -22,6 +22,7 @@ import type { SharedGlobals } from '../cluster/shared-globals.ts';
 import type { AccountActivities } from '../monitoring/account-activity.ts';
 import type { DeadlockLog } from '../monitoring/locks/deadlock-log.ts';
 import type { ServerLogs } from '../monitoring/logs/server-logs.ts';
+import type { PeerThreads } from '../monitoring/peer-threads.ts';
 import type { ProcessList } from '../monitoring/process-list.ts';
 import type { ServerStatus } from '../monitoring/server-status.ts';
 import type { StatementSummaries } from '../monitoring/statement-summaries.ts';
@@ -53,6 +54,8 @@ export interface ClientTls {
 
 /** The services that a process gives to its SQL layer. */
 export interface ServerServices {
+  /** Present if the server runs SQL on several threads. Each is a gateway, and has its own context. */
+  readonly threads?: PeerThreads | undefined;
   readonly env: Env;
   readonly storage: Storage;
   /** The log of the process. It receives the warnings of background work. */

@@ -20,7 +20,7 @@ async function contentsOf({ directory }: Site): Promise<Readonly<Record<string, 
   return contents;
 }
 
-test('a start with --cores that cannot get a port or a file changes nothing', async (context) => {
+test('a start with --stores that cannot get a port or a file changes nothing', async (context) => {
   const site = await openFixture(context, 'single-server');
   const before = await contentsOf(site);
   for (const offset of [0, 10, 21, 71]) {
@@ -28,13 +28,13 @@ test('a start with --cores that cannot get a port or a file changes nothing', as
     const holder = createServer().listen(port, '127.0.0.1');
     await once(holder, 'listening');
     await site
-      .server(['--cores', '2'])
+      .server(['--stores', '2'])
       .fails(new RegExp(`port ${port} on 127.0.0.1 is already in use; .*--sql-port`))
       .finally(() => holder.close());
   }
   const missing = join(site.directory, 'missing', 'file');
   for (const flag of ['--init', '--socket', '--secure-file-priv'])
-    await site.server(['--cores', '2', flag, missing]).fails(/missing.file/);
+    await site.server(['--stores', '2', flag, missing]).fails(/missing.file/);
   assert.deepEqual(await contentsOf(site), before);
   assert.equal(await storesAfterStart(site, '--cores', '1'), 1);
 });
@@ -45,7 +45,7 @@ test('the next start removes the nodes of a start that failed later', async (con
   const script = `${site.directory}.sql`;
   await writeFile(script, 'CREATE DATABASE d; this fails');
   context.after(() => rm(script));
-  await site.server(['--cores', '2', '--init', script]).fails(/line 1 failed/);
+  await site.server(['--stores', '2', '--init', script]).fails(/line 1 failed/);
   await site.server().ready();
   assert.deepEqual(await site.column("SHOW DATABASES LIKE 'd'"), ['d']);
   assert.ok(!(await readdir(site.directory)).includes('store-2'));

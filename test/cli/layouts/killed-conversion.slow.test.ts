@@ -10,10 +10,10 @@ import type { Site } from '../node/node-sites.ts';
 import { openFixture, storesAfterStart } from './stored-layouts.ts';
 
 /** `step` has the form of `KILL_AFTER` in `kill-at-file.cts`. */
-async function crashAt(site: Site, step: string, cores: number): Promise<void> {
+async function crashAt(site: Site, step: string, ...count: readonly string[]): Promise<void> {
   const list = await mkdtemp(join(tmpdir(), 'shoal-kill-'));
   const flags = ['--data-dir', site.directory, '--sql-port', `${site.sqlPort}`, '--status-port', '0'];
-  const starting = startRole('start', [...flags, '--cores', `${cores}`], {
+  const starting = startRole('start', [...flags, ...count], {
     nodeArguments: ['--require', join(import.meta.dirname, 'kill-at-file.cjs')],
     environment: { KILL_AFTER: step, KILL_LIST: list },
   });
@@ -36,11 +36,11 @@ for (const [step, stores] of [
   ['1:store-2/NODE', 1],
   ['3:LOCAL_NODES', 2],
 ] as const)
-  test(`a single server that is killed while it gets a second core, after ${step}, starts again`, async (context) => {
+  test(`a single server that is killed while it gets a second store, after ${step}, starts again`, async (context) => {
     const site = await openFixture(context, 'single-server');
-    await crashAt(site, step, 2);
+    await crashAt(site, step, '--stores', '2');
     assert.equal(await storesAfterStart(site), stores);
-    assert.equal(await storesAfterStart(site, '--cores', '2'), 2);
+    assert.equal(await storesAfterStart(site, '--stores', '2'), 2);
   });
 
 for (const [step, flags, stores] of [
@@ -53,6 +53,6 @@ for (const [step, flags, stores] of [
 ] as const)
   test(`a server that is killed while it gives up its second core, after ${step}, starts again`, async (context) => {
     const site = await openFixture(context, 'cores');
-    await crashAt(site, step, 1);
+    await crashAt(site, step, '--cores', '1');
     assert.equal(await storesAfterStart(site, ...flags), stores);
   });

@@ -19,13 +19,13 @@ function binlogFolders({ directory }: Site): readonly string[] {
   return ['binlog', 'log/binlog'].filter((name) => existsSync(join(directory, name)));
 }
 
-test('a single server needs no recovery, and keeps its binlog outside log/ when it gets more cores', async (context) => {
+test('a single server needs no recovery, and keeps its binlog outside log/ when it gets more stores', async (context) => {
   const site = await openFixture(context, 'single-server');
   await recover(site, '--yes').fails(/holds a single server/);
   await site.server().ready();
   await assertIntact(site);
   await site.end('SIGTERM');
-  await site.server(['--cores', '2']).ready();
+  await site.server(['--stores', '2']).ready();
   await assertIntact(site);
   assert.deepEqual(binlogFolders(site), ['binlog']);
 });

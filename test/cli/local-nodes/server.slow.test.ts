@@ -43,13 +43,14 @@ async function dumpBinlog(port: number, commits: number): Promise<void> {
   }
 }
 
-test('a single server restarted with --cores serves every kind of client on all nodes through one port', async (context) => {
+test('local nodes restarted with --cores serve every kind of client on all nodes through one port', async (context) => {
   const server = await LocalServer.create(context, PORT);
   await server.restart();
   await server.column(...SETUP, "CREATE USER far@'192.0.2.7' IDENTIFIED BY 'secret'");
   const gtids = await server.executedGtids();
   const socketPath = join(server.directory, 'mysql.sock');
   const flags = ['--socket', socketPath, '--proxy-protocol-networks', '127.0.0.1', '--mysql-version', '8.0'];
+  await server.restart('--stores', '2');
   const { child, roles } = await server.restart('--cores', '2', ...flags);
   assert.deepEqual([...roles.keys()], ['sql', 'status', 'node']);
   const ca = await readFile(join(server.directory, 'server-cert.pem'), 'utf8');
@@ -117,7 +118,8 @@ test('a server with --cores grows into a cluster, in which a machine gives up a 
   const address = ({ port }: LocalServer): string => `127.0.0.1:${port + 30}`;
   const script = join(a.directory, 'init.sql');
   await writeFile(script, SETUP.join(';\n'));
-  await a.restart('--cores', '2', '--init', script);
+  await a.restart('--stores', '2', '--init', script);
+  await a.restart('--cores', '2');
   const gtids = await a.executedGtids();
   await a.restart('--addr', address(a));
   const token = ['--token', await createToken(a.directory)];

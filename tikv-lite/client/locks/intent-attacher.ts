@@ -11,11 +11,14 @@ import type { LockOptions } from '../storage.ts';
 /** Sending a larger row for comparison would cost more than the request that it saves. */
 const MAX_EXPECTED_VALUE_BYTES = 4096;
 
+/** Without `storeId`, this thread reads the store directly, but its lock requests are messages all the same. */
+type NearbyStore = Partial<Pick<OwnStore, 'storeId' | 'peek'>>;
+
 export class IntentAttacher {
   readonly #router: RegionRouter;
-  readonly #own: OwnStore | undefined;
+  readonly #own: NearbyStore | undefined;
 
-  constructor(router: RegionRouter, own: OwnStore | undefined) {
+  constructor(router: RegionRouter, own: NearbyStore | undefined) {
     this.#router = router;
     this.#own = own;
   }

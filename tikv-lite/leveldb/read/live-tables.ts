@@ -5,7 +5,7 @@
  * stay on its inputs until those have been verified in full, and only then move to its outputs.
  */
 
-import { assert, type Disk, DiskError, reportIfBug, type TimerHandle, type Timers } from '../../../base/index.ts';
+import { assert, type Disk, DiskError, type TimerHandle, type Timers } from '../../../base/index.ts';
 import type { LevelSize } from '../../kv/kv-engine.ts';
 import { levelSizes } from '../compaction-debt.ts';
 import {
@@ -16,19 +16,16 @@ import {
   type WrittenBytes,
 } from '../recovery/manifest.ts';
 import { DamagedTableError } from '../sstable/damage.ts';
-import { BlockCache } from './block-cache.ts';
-import { allReads, SstableReader, type TableContext } from './table.ts';
+import { forEachTable, OpenTables, type OpenTablesOptions } from './open-tables.ts';
 import { type TableDisk, TableFiles } from './table-files.ts';
-import { Version } from './version.ts';
+import type { Version } from './version.ts';
 
-export interface LiveTablesOptions extends Pick<TableContext, 'latency'> {
+export interface LiveTablesOptions extends OpenTablesOptions {
   readonly directory: string;
   readonly disk: TableDisk & Pick<Disk, 'readFile'>;
   /** The number of tables that may be open at a time. */
   readonly descriptors: number;
   readonly timers: Timers;
-  /** The memory for cached blocks, indexes and Bloom filters. */
-  readonly cacheBytes: number;
   /** Called with each new version. It has all writes of the WAL files below `walNumber`. */
   readonly onVersion: (version: Version, walNumber: number) => void;
   /** Called when a refresh that nobody waits for has failed. */
@@ -41,56 +38,30 @@ const POLLS_BEFORE_IDLE = 120;
 const IDLE_POLL_MS = 10_000;
 /** Building a version takes time in proportion to its tables. */
 const POLL_MS_PER_TABLE = 0.1;
-/** Filters may take memory from cached blocks until indexes and filters have this share. */
-const METADATA_CACHE_SHARE = 3 / 4;
-/** The shares that remain for filters and for blocks if the indexes are large. */
-const MIN_CACHE_SHARE = 1 / 8;
 
-/**
- * Each read takes an event-loop iteration. With fewer tables at a time, verification falls behind the compactions of a busy
- * server, and a flush cannot release its memtable until verification has caught up.
- */
-const PARALLEL_TABLES = 8;
-
-async function forEachTable<Table>(tables: readonly Table[], read: (table: Table) => Promise<void>): Promise<void> {
-  for (let at = 0; at < tables.length; at += PARALLEL_TABLES)
-    await allReads(tables.slice(at, at + PARALLEL_TABLES).map(read));
-}
-
-export class LiveTables {
-  readonly cache: BlockCache;
+export class LiveTables extends OpenTables {
   /** LevelDB's levels at the last look at the MANIFEST. The current version may be older. */
   levelSizes: readonly LevelSize[] = levelSizes([]);
   readonly #files: TableFiles;
   readonly #options: LiveTablesOptions;
   readonly #manifest: ManifestTailer;
-  readonly #openSstables = new Map<string, SstableReader>();
-  /** The current version, and older ones that readers still hold. */
-  readonly #versions = new Set<Version>();
   #current: Version;
   /** The state of the MANIFEST that the current version has. */
   #installedManifest: Manifest | undefined;
-  #metadataBytes = 0;
-  #serialWorkQueue: Promise<unknown> = Promise.resolve();
   #pollTimer: TimerHandle | undefined;
   #idlePolls = 0;
   #isClosed = false;
 
   constructor(options: LiveTablesOptions) {
+    super(options);
     this.#options = options;
-    this.cache = new BlockCache(options.cacheBytes);
     this.#files = new TableFiles(options.disk, options.directory, options.descriptors);
     this.#manifest = new ManifestTailer(options.disk, options.directory);
-    this.#current = this.#newVersion([]);
+    this.#current = this.newVersion([]);
   }
 
   get current(): Version {
     return this.#current;
-  }
-
-  /** The memory of the indexes and the loaded Bloom filters. */
-  get metadataBytes(): number {
-    return this.#metadataBytes;
   }
 
   get written(): Readonly<WrittenBytes> {
@@ -99,12 +70,12 @@ export class LiveTables {
 
   /** See `TableFiles.removeStaleLinks`. */
   removeStaleLinks(): Promise<void> {
-    return this.#runSerially(() => this.#files.removeStaleLinks());
+    return this.runSerially(() => this.#files.removeStaleLinks());
   }
 
   /** Moves to the tables that LevelDB has now. After DiskError or DamagedTableError, the current version stays valid. */
   refresh(): Promise<void> {
-    return this.#runSerially(() => this.#reloadManifest());
+    return this.runSerially(() => this.#reloadManifest());
   }
 
   /** Starts polling, or polls often again, because LevelDB may be about to compact. */
@@ -114,26 +85,15 @@ export class LiveTables {
     this.#pollLater();
   }
 
-  /** Closes all files, also those that snapshots still hold. */
-  close(): Promise<void> {
+  override close(): Promise<void> {
     this.#pollTimer?.cancel();
     this.#isClosed = true;
-    return this.#runSerially(async () => {
-      this.#versions.clear();
-      this.cache.clear();
-      await this.#closeUnused();
-    });
-  }
-
-  #runSerially(work: () => Promise<void>): Promise<void> {
-    const done = this.#serialWorkQueue.then(work);
-    this.#serialWorkQueue = done.then(undefined, () => undefined);
-    return done;
+    return super.close();
   }
 
   #pollLater(): void {
     if (this.#isClosed) return;
-    const busyMs = Math.max(BUSY_POLL_MS, POLL_MS_PER_TABLE * this.#openSstables.size);
+    const busyMs = Math.max(BUSY_POLL_MS, POLL_MS_PER_TABLE * this.openSstables.size);
     const poll = this.#options.timers.after(this.#idlePolls++ < POLLS_BEFORE_IDLE ? busyMs : IDLE_POLL_MS, () => {
       void this.refresh()
         .catch(this.#options.onFailure)
@@ -156,20 +116,20 @@ export class LiveTables {
     const flushedWal = this.#installedManifest?.walNumber ?? 0;
     assert(manifest.walNumber >= flushedWal, 'a new MANIFEST has the flushes of the one before it');
     this.levelSizes = levelSizes(manifest.tables);
-    const levels = levelsOf(manifest.tables).map((level) => level.map(({ name }) => this.#openSstables.get(name)!));
+    const levels = levelsOf(manifest.tables).map((level) => level.map(({ name }) => this.openSstables.get(name)!));
     const listed = new Set(levels.flat());
-    const used = this.#usedTables();
+    const used = this.usedTables();
     const inputs = [
       ...this.#current.levels.flat(),
-      ...[...this.#openSstables.values()].filter((table) => !used.has(table)),
+      ...[...this.openSstables.values()].filter((table) => !used.has(table)),
     ];
     await forEachTable(
       inputs.filter((table) => !listed.has(table)),
       (table) => table.verify(),
     );
-    await this.#divideCacheBudget([...listed]);
+    await this.divideCacheBudget([...listed]);
     const former = this.#current;
-    this.#current = this.#newVersion(levels);
+    this.#current = this.newVersion(levels);
     this.#installedManifest = manifest;
     this.#options.onVersion(this.#current, manifest.walNumber);
     former.release();
@@ -177,56 +137,16 @@ export class LiveTables {
 
   /** Returns a table whose file does not exist. */
   async #openAll({ tables }: Manifest): Promise<ManifestTable | undefined> {
-    const { latency } = this.#options;
     let missing: ManifestTable | undefined;
-    const unopened = tables.filter(({ name }) => !this.#openSstables.has(name));
+    const unopened = tables.filter(({ name }) => !this.openSstables.has(name));
     await forEachTable(unopened, async (table) => {
       try {
-        const file = await this.#files.open(table.name);
-        this.#openSstables.set(table.name, await SstableReader.open(file, table, { cache: this.cache, latency }));
+        await this.open(await this.#files.open(table.name), table);
       } catch (error) {
         if (error instanceof DiskError && error.code === 'ENOENT') missing ??= table;
         else throw error;
       }
     });
     return missing;
-  }
-
-  /** `tables` begin with the newest level. Its filters are worth the most, because most lookups do not end there. */
-  async #divideCacheBudget(tables: readonly SstableReader[]): Promise<void> {
-    const { cacheBytes } = this.#options;
-    let usedBytes = tables.reduce((sum, { indexBytes }) => sum + indexBytes, 0);
-    const limitBytes = Math.max(cacheBytes * METADATA_CACHE_SHARE, usedBytes + cacheBytes * MIN_CACHE_SHARE);
-    const changed: SstableReader[] = [];
-    for (const table of tables) {
-      const fits = usedBytes + table.filterBytes <= limitBytes;
-      if (fits !== table.hasFilter) changed.push(table);
-      if (fits) usedBytes += table.filterBytes;
-    }
-    await forEachTable(changed, (table) => table.useFilter(!table.hasFilter));
-    this.#metadataBytes = usedBytes;
-    this.cache.capacityBytes = Math.max(cacheBytes - usedBytes, cacheBytes * MIN_CACHE_SHARE);
-  }
-
-  #newVersion(levels: Version['levels']): Version {
-    const version = new Version(levels, (unused) => {
-      this.#versions.delete(unused);
-      this.#runSerially(() => this.#closeUnused()).catch(reportIfBug);
-    });
-    this.#versions.add(version);
-    return version;
-  }
-
-  #usedTables(): ReadonlySet<SstableReader> {
-    return new Set([...this.#versions].flatMap((version) => version.levels.flat()));
-  }
-
-  async #closeUnused(): Promise<void> {
-    const used = this.#usedTables();
-    for (const table of [...this.#openSstables.values()]) {
-      if (used.has(table)) continue;
-      this.#openSstables.delete(table.name);
-      await table.close().catch(reportIfBug);
-    }
   }
 }

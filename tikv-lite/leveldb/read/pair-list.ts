@@ -8,11 +8,11 @@ import type { PairSink } from './cursor.ts';
 const valueAllocator = new RecordAllocator(8 << 10);
 
 /** Returns undefined for a deletion. The caller may keep the result. */
-export function valueAt({ bytes, places }: PackedEntries, entry: number): Uint8Array | undefined {
+export function valueAt({ bytes, places, isOfOtherThread }: PackedEntries, entry: number): Uint8Array | undefined {
   const start = places[ENTRY_OFFSETS * entry + 2]!;
   if (start < 0) return undefined;
   const stored = partOf(bytes, start, places[ENTRY_OFFSETS * entry + 3]!);
-  if (stored.length >= LARGE_VALUE_BYTES) return stored;
+  if (stored.length >= LARGE_VALUE_BYTES && isOfOtherThread !== true) return stored;
   const copy = valueAllocator.take(stored.length);
   copy.set(stored);
   return copy;

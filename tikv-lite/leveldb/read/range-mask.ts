@@ -39,6 +39,10 @@ export class RangeMask {
     return this.#visibleEntryCount ?? this.laterWrites.count;
   }
 
+  get ranges(): readonly KeyRange[] {
+    return this.#segments;
+  }
+
   frozen(): RangeMask {
     return new RangeMask(this.#segments, this.laterWrites, this.visibleEntryCount);
   }

@@ -6,7 +6,16 @@
 
 import { type Disk, DiskError, type DiskFile, partOf, withResource } from '../../../base/index.ts';
 
-export type OpenTable = Pick<DiskFile, 'read' | 'readNow' | 'close'>;
+/** How another thread reads an open table: through its descriptor, or else by opening the path for each read. */
+export interface TableLocation {
+  readonly path: string;
+  readonly descriptor?: number | undefined;
+}
+
+export interface OpenTable extends Pick<DiskFile, 'read' | 'readNow' | 'close'> {
+  readonly location?: TableLocation;
+}
+
 export type TableDisk = Pick<Disk, 'open' | 'link' | 'list' | 'readRangeNow' | 'remove'>;
 
 const READ_ONLY = { create: false, isReadOnly: true };
@@ -35,6 +44,7 @@ export class TableFiles {
       throw error;
     });
     return {
+      location: { path, descriptor: file.descriptor },
       read: (offset, length, into) => file.read(offset, length, into),
       readNow: (offset, length, into) => file.readNow(offset, length, into),
       close: () => {
@@ -68,17 +78,28 @@ export class TableFiles {
   }
 
   #linkedTable(path: string): OpenTable {
-    const disk = this.#disk;
     this.#linkPaths.add(path);
-    return {
-      read: async (offset, length, into) =>
-        withResource(await disk.open(path, READ_ONLY), (file) => file.read(offset, length, into)),
-      readNow: (offset, length, into = Buffer.allocUnsafe(length)) =>
-        partOf(into, 0, disk.readRangeNow(path, offset, partOf(into, 0, length))),
-      close: () => {
-        this.#linkPaths.delete(path);
-        return disk.remove(path);
-      },
-    };
+    return tableAtPath(this.#disk, path, () => {
+      this.#linkPaths.delete(path);
+      return this.#disk.remove(path);
+    });
   }
+}
+
+function tableAtPath(disk: TableDisk, path: string, close: () => Promise<void>): OpenTable {
+  return {
+    location: { path },
+    read: async (offset, length, into) =>
+      withResource(await disk.open(path, READ_ONLY), (file) => file.read(offset, length, into)),
+    readNow: (offset, length, into = Buffer.allocUnsafe(length)) =>
+      partOf(into, 0, disk.readRangeNow(path, offset, partOf(into, 0, length))),
+    close,
+  };
+}
+
+/** Returns a table that another thread keeps open. */
+export function borrowTable(disk: TableDisk & Pick<Disk, 'borrow'>, location: TableLocation): OpenTable {
+  const { path, descriptor } = location;
+  const file = descriptor === undefined ? undefined : disk.borrow?.(path, descriptor);
+  return file === undefined ? tableAtPath(disk, path, () => Promise.resolve()) : Object.assign(file, { location });
 }

@@ -3,7 +3,7 @@
  * after a compaction has deleted it. Methods throw DamagedTableError.
  */
 
-import { bufferOver, commonPrefixLength, type Key, viewOf } from '../../../base/index.ts';
+import { bufferOver, commonPrefixLength, defined, type Key, viewOf } from '../../../base/index.ts';
 import { acquireBuffer, releaseBuffer } from '../../kv/buffer-pool.ts';
 import { ENTRY_OFFSETS, type KeySlice, LARGE_VALUE_BYTES } from '../../kv/entries.ts';
 import type { ReadLatency } from '../read-latency.ts';
@@ -15,7 +15,9 @@ import { findCorruption, readBlock, readMetadata } from '../sstable/table-file.t
 import { TableIndex } from '../sstable/table-index.ts';
 import type { BlockCache, Slab } from './block-cache.ts';
 import { BlockDecoder } from './block-decoder.ts';
-import type { OpenTable } from './table-files.ts';
+import type { OpenTable, TableLocation } from './table-files.ts';
+
+export type ListedTable = Pick<ManifestTable, 'name' | 'sizeBytes' | 'smallestKey' | 'largestKey'>;
 
 /** What all tables of an engine share. */
 export interface TableContext {
@@ -85,7 +87,7 @@ export class SstableReader {
   readonly #slabIds: Float64Array;
   readonly #blockHeaderIndexes: Uint16Array;
 
-  static async open(file: OpenTable, listed: ManifestTable, context: TableContext): Promise<SstableReader> {
+  static async open(file: OpenTable, listed: ListedTable, context: TableContext): Promise<SstableReader> {
     try {
       const { index, filter } = await confirmingDamage(() => readMetadata(file, listed.sizeBytes));
       const prefixLength = commonPrefixLength(listed.smallestKey, listed.largestKey);
@@ -98,7 +100,7 @@ export class SstableReader {
 
   private constructor(
     file: OpenTable,
-    listed: ManifestTable,
+    listed: ListedTable,
     context: TableContext,
     index: TableIndex,
     filterBlock: Block | undefined,
@@ -113,6 +115,10 @@ export class SstableReader {
     this.#filterBlock = filterBlock;
     this.#slabIds = new Float64Array(index.blocks);
     this.#blockHeaderIndexes = new Uint16Array(index.blocks);
+  }
+
+  get location(): TableLocation {
+    return defined(this.#file.location, 'a table of a running engine has a location');
   }
 
   get indexBytes(): number {

@@ -2,7 +2,7 @@
 
 import type { Clock } from '../../../../base/index.ts';
 import { MAX_AUDIT_TABLE_BYTES } from '../limits.ts';
-import type { LogFile } from './log-file.ts';
+import type { LogSink } from './log-file.ts';
 import { type EndedStatement, type LoggedSession, userOf } from './logged-session.ts';
 
 export interface AuditEvent {
@@ -42,11 +42,11 @@ type SessionFields = Pick<AuditEvent, 'connection_id' | 'account' | 'login'>;
 
 export class AuditLog {
   readonly #clock: Clock;
-  readonly #file: LogFile;
+  readonly #file: LogSink;
   #lastEventTimestamp = '';
   #eventIdWithinSecond = 0;
 
-  constructor(clock: Clock, file: LogFile) {
+  constructor(clock: Clock, file: LogSink) {
     this.#clock = clock;
     this.#file = file;
   }

@@ -2,7 +2,7 @@
 
 import type { Clock } from '../../../../base/index.ts';
 import { MAX_LOG_TABLE_BYTES } from '../limits.ts';
-import type { LogFile } from './log-file.ts';
+import type { LogSink } from './log-file.ts';
 import { isoMicros, type LoggedSession } from './logged-session.ts';
 
 export type GeneralCommand = 'Connect' | 'Quit' | 'Init DB' | 'Query' | 'Prepare' | 'Execute';
@@ -16,10 +16,10 @@ export interface GeneralEntry extends Pick<LoggedSession, 'connectionId' | 'acco
 
 export class GeneralLog {
   readonly #clock: Clock;
-  readonly #textLogFile: LogFile;
-  readonly #tableLogFile: LogFile;
+  readonly #textLogFile: LogSink;
+  readonly #tableLogFile: LogSink;
 
-  constructor(clock: Clock, text: LogFile, records: LogFile) {
+  constructor(clock: Clock, text: LogSink, records: LogSink) {
     this.#clock = clock;
     this.#textLogFile = text;
     this.#tableLogFile = records;

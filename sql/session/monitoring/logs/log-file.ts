@@ -19,6 +19,9 @@ export interface LogFileOptions {
   readonly header?: string;
 }
 
+/** What a log needs of its file, which another thread may write. */
+export type LogSink = Pick<LogFile, 'append' | 'flush' | 'reopen' | 'clear' | 'lines' | 'records' | 'lost'>;
+
 export class LogFile {
   readonly #disk: Disk;
   readonly #options: LogFileOptions;

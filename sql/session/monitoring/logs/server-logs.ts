@@ -11,7 +11,7 @@ import type { ServerStatus } from '../server-status.ts';
 import { AUDIT_SETTINGS, AuditFilter, type AuditSettings } from './audit-filter.ts';
 import { type AuditedConnection, AuditLog } from './audit-log.ts';
 import { type GeneralCommand, GeneralLog } from './general-log.ts';
-import { LogFile } from './log-file.ts';
+import { LogFile, type LogFileOptions, type LogSink } from './log-file.ts';
 import { type LoggedSession, logHeader } from './logged-session.ts';
 import { SlowLog } from './slow-log.ts';
 import type { StatementEnd } from './statement-end.ts';
@@ -20,6 +20,8 @@ import type { StatementEnd } from './statement-end.ts';
 const ADMIN_COMMANDS = ['alter_table', 'analyze', 'check', 'create_index', 'drop_index', 'optimize', 'repair'];
 
 export interface ServerLogsOptions {
+  /** Present if another thread writes the files. */
+  readonly sharedFile?: ((number: number) => LogSink) | undefined;
   readonly env: Env;
   readonly globals: GlobalVariables;
   readonly status: ServerStatus;
@@ -52,35 +54,42 @@ export class ServerLogs {
   readonly slow: SlowLog;
   readonly general: GeneralLog;
   readonly audit: AuditLog;
+  /** By the number that `ServerLogsOptions.sharedFile` gets. */
+  readonly files: LogSink[] = [];
   readonly #globals: GlobalVariables;
   readonly #status: ServerStatus;
   readonly #directory: string | undefined;
-  readonly #files: readonly LogFile[];
+  readonly #ownsFiles: boolean;
   #auditFilter: AuditFilter;
   #serializedAuditSettings = '';
   #targets = { file: false, table: false };
   #isSlowLogOn = false;
 
-  constructor({ env, globals, status, version, directory }: ServerLogsOptions) {
+  constructor({ env, globals, status, version, directory, sharedFile }: ServerLogsOptions) {
     this.#globals = globals;
+    this.#ownsFiles = sharedFile === undefined;
     this.#status = status;
     this.#directory = directory;
     const disk: Disk = directory === undefined ? new MemoryDisk() : env.disk;
     const header = logHeader(version, globals.number('port'));
-    const textFile = (variable: string): LogFile =>
-      new LogFile(disk, {
+    const open = (options: LogFileOptions): LogSink => {
+      this.files.push(sharedFile?.(this.files.length) ?? new LogFile(disk, options));
+      return this.files.at(-1)!;
+    };
+    const textFile = (variable: string): LogSink =>
+      open({
         path: () => this.#resolvePath(globals.text(variable)),
         maxBytes: () => MAX_LOG_FILE_BYTES,
         formerFiles: () => 1,
         header,
       });
-    const records = (name: string): LogFile =>
-      new LogFile(disk, {
+    const records = (name: string): LogSink =>
+      open({
         path: () => `${directory ?? ''}log/${name}`,
         maxBytes: () => MAX_LOG_TABLE_BYTES / 2,
         formerFiles: () => 1,
       });
-    const auditFile = new LogFile(disk, {
+    const auditFile = open({
       path: () => this.#resolvePath(globals.text('audit_log_file')),
       maxBytes: () => globals.number('audit_log_rotate_on_size') || Number.POSITIVE_INFINITY,
       formerFiles: () => globals.number('audit_log_rotations'),
@@ -90,7 +99,6 @@ export class ServerLogs {
     this.slow = new SlowLog(env.clock, files[0], tables[0]);
     this.general = new GeneralLog(env.clock, files[1], tables[1]);
     this.audit = new AuditLog(env.clock, auditFile);
-    this.#files = [...files, ...tables];
     this.#auditFilter = new AuditFilter(this.#auditSettings());
     this.settingsChanged();
   }
@@ -135,7 +143,7 @@ export class ServerLogs {
     const wasOn = this.#serializedAuditSettings !== '' && this.#isAudited();
     this.#serializedAuditSettings = text;
     this.#auditFilter = new AuditFilter(settings);
-    if (!wasOn && !this.#isAudited()) return;
+    if ((!wasOn && !this.#isAudited()) || (session === undefined && !this.#ownsFiles)) return;
     const event = !this.#isAudited() ? 'shutdown' : wasOn ? 'settings' : 'startup';
     this.audit.settings(event, settings, session);
   }
@@ -196,7 +204,7 @@ export class ServerLogs {
 
   /** FLUSH LOGS. */
   async reopen(): Promise<void> {
-    for (const file of this.#files) await file.reopen();
+    for (const file of this.files) await file.reopen();
   }
 
   async close(): Promise<void> {

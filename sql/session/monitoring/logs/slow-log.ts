@@ -6,7 +6,7 @@
 import { createHash } from 'node:crypto';
 import { type Clock, MINUTE_MS } from '../../../../base/index.ts';
 import { MAX_LOG_TABLE_BYTES } from '../limits.ts';
-import type { LogFile } from './log-file.ts';
+import type { LogSink } from './log-file.ts';
 import { type EndedStatement, isoMicros, type LoggedSession, userHost } from './logged-session.ts';
 
 export interface SlowStatement extends LoggedSession, EndedStatement {
@@ -26,14 +26,14 @@ export interface SlowLogTargets {
 
 export class SlowLog {
   readonly #clock: Clock;
-  readonly #textLogFile: LogFile;
-  readonly #tableLogFile: LogFile;
+  readonly #textLogFile: LogSink;
+  readonly #tableLogFile: LogSink;
   /** The start of the current throttling minute, and the numbers of unindexed queries suppressed and logged in it. */
   #throttleWindowStartMs = Number.NEGATIVE_INFINITY;
   #suppressedInWindow = 0;
   #loggedInWindow = 0;
 
-  constructor(clock: Clock, text: LogFile, records: LogFile) {
+  constructor(clock: Clock, text: LogSink, records: LogSink) {
     this.#clock = clock;
     this.#textLogFile = text;
     this.#tableLogFile = records;

@@ -1,0 +1,125 @@
+/** A SQL thread: a gateway that reads the store's memory, and serves the sockets that the store's thread gives it. */
+
+import { join } from 'node:path';
+import { pdGcBarrierHold } from '../../backup/index.ts';
+import {
+  createLogger,
+  type Env,
+  MEGABYTE,
+  type MetricValue,
+  type ParentThreadLink,
+  PeriodicTask,
+  RECOVERED_BUG,
+  ResourceStack,
+  randomHex,
+  realEnv,
+  reportBugsTo,
+  reportIfBug,
+  startHeapGrowthTuning,
+  type ThreadLink,
+  withTimeout,
+} from '../../base/index.ts';
+import { ThreadLog } from '../../binlog/index.ts';
+import { type PdClient, ThreadTimestampOracle } from '../../pd/index.ts';
+import { LinkedPeers, SharedLogFile, SharedReplicas } from '../../sql/threads/index.ts';
+import { type ClusterView, clusterViewOf, GARBAGE_COLLECTION, openClusterStorage } from '../../tikv-lite/index.ts';
+import { ThreadStores } from '../../tikv-lite/threads/index.ts';
+import { Assembly } from '../assembly/assembly.ts';
+import { sqlThreadMemorySettings } from '../memory-settings.ts';
+import { openMySqlService, type SqlFrontEndOptions } from '../sql-front-end.ts';
+import { threadMetricsOf } from '../status/sql-metrics.ts';
+import {
+  openLink,
+  PD_SERVICE,
+  SERVER_SERVICE,
+  type ServerService,
+  type SocketMessage,
+  THREAD_SERVICE,
+  type ThreadService,
+  type ThreadSpec,
+} from './thread-protocol.ts';
+
+const REPORT_INTERVAL_MS = 1000;
+const KILL_CHECK_MS = 100;
+
+function pdOver(link: ThreadLink, { clock }: Env, { clusterId, timestamps }: ThreadSpec): PdClient {
+  const remote = link.remote<PdClient>(PD_SERVICE);
+  const oracle = new ThreadTimestampOracle(clock, timestamps, remote.getTs);
+  return Object.create(remote, {
+    clusterId: { value: clusterId },
+    getTs: { value: () => oracle.getTs() },
+    majorityTimeMs: { value: undefined },
+  });
+}
+
+/** An interrupted statement stops waiting, and the compaction goes on. */
+function compactionOver(link: ThreadLink, { timers }: Env): NonNullable<ClusterView['compact']> {
+  return async (ranges, checkInterrupted) => {
+    const compacted = link.remote<ServerService>(SERVER_SERVICE).compact(ranges);
+    compacted.catch(reportIfBug);
+    for (;;) {
+      const failures = await withTimeout(timers, KILL_CHECK_MS, compacted);
+      if (failures !== undefined) return failures;
+      checkInterrupted();
+    }
+  };
+}
+
+async function openClients(
+  { process: { env, config }, opened }: Assembly,
+  link: ThreadLink,
+  spec: ThreadSpec,
+  stores: ThreadStores,
+): Promise<SqlFrontEndOptions> {
+  const pd = pdOver(link, env, spec);
+  const threads = new LinkedPeers(spec.number, spec.sessionCounts, env.timers);
+  threads.connect(0, link);
+  const sharedReplicas = config.columnar.mode === 'on' ? opened.add(new SharedReplicas(link, env.timers)) : undefined;
+  const binlog =
+    spec.serverUuid === undefined ? undefined : opened.add(new ThreadLog(link, env.timers, spec.serverUuid));
+  await binlog?.refresh();
+  return {
+    storage: opened.add(openClusterStorage({ ...env, pd, stores, isOneProcess: true, gc: GARBAGE_COLLECTION })),
+    isShared: true,
+    threads,
+    cluster: { ...clusterViewOf(pd), compact: compactionOver(link, env) },
+    garbage: pdGcBarrierHold(pd, randomHex(env.random, 4)),
+    binlog,
+    sharedReplicas,
+    sharedLogFile: (number) => new SharedLogFile(link, number),
+    temporaryDirectory: join(config.server['data-dir'], 'tmp', `thread-${spec.number}`),
+    registerMetrics: () => undefined,
+  };
+}
+
+export async function runSqlThread({ port, data }: ParentThreadLink): Promise<void> {
+  const spec = data as ThreadSpec;
+  const { description, plan } = spec;
+  const log = createLogger({ level: description.config.log.level }).child({ thread: spec.number });
+  reportBugsTo((err) => log.error({ err }, RECOVERED_BUG));
+  const withoutInit = { ...description.config, server: { ...description.config.server, init: '' } };
+  const { config, memory } = sqlThreadMemorySettings(withoutInit, plan, realEnv.host);
+  const env: Env = { ...realEnv, host: memory.host };
+  const opened = new ResourceStack();
+  const assembly = new Assembly({ env, config, log, memory }, description, opened);
+  const link = openLink(port, env.timers);
+  const owner = link.notified<ServerService>(SERVER_SERVICE);
+  opened.add(startHeapGrowthTuning(env.host, env.timers));
+  const cacheBytes = plan.parts.blockCache * MEGABYTE;
+  const stores = opened.add(new ThreadStores({ ...env, link, memory: spec.writeLog, cacheBytes }));
+  const { sql, server } = await openMySqlService(assembly, await openClients(assembly, link, spec, stores));
+  opened.add(server).watchTimeouts();
+  const readers = Object.entries<() => MetricValue>(threadMetricsOf(sql, server));
+  const round = (): void =>
+    owner.report({
+      metrics: Object.fromEntries(readers.map(([name, read]) => [name, read()])),
+      storeRequests: stores.calls,
+    });
+  opened.add(new PeriodicTask({ timers: env.timers, intervalMs: REPORT_INTERVAL_MS, round })).start();
+  port.onMessage((message) => {
+    if (!(message instanceof Uint8Array))
+      server.acceptPaused((message as SocketMessage).socket.once('close', () => owner.socketClosed()));
+  });
+  link.serve<ThreadService>(THREAD_SERVICE, { stop: () => opened.close() });
+  owner.ready(sql.context.gateways.httpPeers!.gatewayId);
+}

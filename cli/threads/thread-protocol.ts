@@ -1,0 +1,74 @@
+/** What the store's thread and a SQL thread exchange, apart from the calls of the lower layers. */
+
+import type { Socket } from 'node:net';
+import {
+  batchesOver,
+  DiskError,
+  type KeyRange,
+  type MemoryPlan,
+  type MetricValue,
+  ThreadEndedError,
+  ThreadLink,
+  type ThreadPort,
+  type Timers,
+} from '../../base/index.ts';
+import { SqlError } from '../../engine/index.ts';
+import { PdError } from '../../pd/index.ts';
+import { ColumnarUnavailableError } from '../../sql/threads/index.ts';
+import { type ClusterView, TransactionError } from '../../tikv-lite/index.ts';
+import { type LogMemory, RegionError } from '../../tikv-lite/threads/index.ts';
+import type { ProcessDescription } from '../assembly/description.ts';
+
+export const [PD_SERVICE, SERVER_SERVICE, THREAD_SERVICE] = ['pd', 'server', 'thread'];
+
+/** What a SQL thread starts with. */
+export interface ThreadSpec {
+  /** From 1 on. */
+  readonly number: number;
+  readonly description: ProcessDescription;
+  readonly plan: MemoryPlan;
+  readonly clusterId: bigint;
+  /** Undefined if the binlog is off. */
+  readonly serverUuid: string | undefined;
+  readonly writeLog: LogMemory;
+  readonly timestamps: BigUint64Array;
+  readonly sessionCounts: Int32Array;
+}
+
+export interface ThreadFigures {
+  readonly metrics: Readonly<Record<string, MetricValue>>;
+  readonly storeRequests: { readonly local: number; readonly remote: number };
+}
+
+/** Served by the store's thread. */
+export interface ServerService {
+  ready(gatewayId: string): void;
+  socketClosed(): void;
+  report(figures: ThreadFigures): void;
+  compact(ranges: readonly KeyRange[]): ReturnType<NonNullable<ClusterView['compact']>>;
+}
+
+/** Served by a SQL thread. */
+export interface ThreadService {
+  /** Closes its connections and its SQL layer. */
+  stop(): Promise<void>;
+}
+
+/** The only message that does not go through the link. */
+export interface SocketMessage {
+  readonly socket: Socket;
+}
+
+const ERROR_CLASSES = [
+  RegionError,
+  PdError,
+  SqlError,
+  TransactionError,
+  DiskError,
+  ColumnarUnavailableError,
+  ThreadEndedError,
+];
+
+export function openLink(port: ThreadPort, timers: Timers): ThreadLink {
+  return new ThreadLink(batchesOver(port), timers, ERROR_CLASSES);
+}

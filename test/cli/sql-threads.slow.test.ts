@@ -1,0 +1,215 @@
+/** Tests that `shoal start --cores 4` behaves as one server. Consecutive connections are on different SQL threads. */
+
+import assert from 'node:assert/strict';
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, before, describe, test } from 'node:test';
+import { type Connection, createConnection } from 'mysql2/promise';
+import { canMoveSockets } from '../../base/index.ts';
+import { type ServerProcess, startServer } from '../support/server-process.ts';
+import { eventually } from '../upgrade/followers.ts';
+import { columnOf } from './local-nodes/local-server.ts';
+
+const THREADS = 4;
+let directory: string;
+let server: ServerProcess;
+let clients: Connection[] = [];
+
+async function connect(options = {}): Promise<Connection> {
+  const connection = await createConnection({ uri: server.url, multipleStatements: true, ...options });
+  return connection.on('error', () => undefined);
+}
+
+async function restart(how: 'stop' | 'kill', cores = THREADS): Promise<void> {
+  await server?.[how]();
+  const nodeArguments = ['--import', new URL('./end-thread.js', import.meta.url).href];
+  server = await startServer({ dataDirectory: directory, extraArguments: ['--cores', `${cores}`], nodeArguments });
+  clients = [];
+  while (clients.length < THREADS) clients.push(await connect());
+  await clients[0]!.query('CREATE DATABASE IF NOT EXISTS d');
+  for (const client of clients) await client.query('USE d');
+}
+
+async function one(client: Connection, sql: string): Promise<unknown> {
+  return (await columnOf(client, sql))[0];
+}
+
+async function statusOf(client: Connection, name: string): Promise<number> {
+  const sql = `SELECT variable_value FROM performance_schema.global_status WHERE variable_name = '${name}'`;
+  return Number(await one(client, sql));
+}
+
+async function metricOf(name: string): Promise<number> {
+  const text = await (await fetch(`http://127.0.0.1:${server.statusPort}/metrics`)).text();
+  return Number(
+    text
+      .split('\n')
+      .find((line) => line.startsWith(name))
+      ?.split(' ')[1],
+  );
+}
+
+/** A connection id begins with the id of its gateway. */
+const threadOf = ({ threadId }: Connection): number => threadId >>> 21;
+
+describe('SQL threads', { skip: !canMoveSockets() && 'this Node.js cannot move sockets' }, () => {
+  before(async () => {
+    directory = await mkdtemp(join(tmpdir(), 'shoal-threads-'));
+    await restart('stop', 1);
+    await clients[0]!.query(
+      'CREATE TABLE t (id INT PRIMARY KEY AUTO_INCREMENT, v INT, KEY (v)); INSERT INTO t (v) VALUES (0)',
+    );
+    await restart('stop');
+  });
+
+  after(async () => {
+    await server.stop();
+    await rm(directory, { recursive: true });
+  });
+
+  test('connections are spread, and each sees what another has been acknowledged', async () => {
+    assert.equal(new Set(clients.map(threadOf)).size, THREADS);
+    for (let step = 1; step <= 40; step++) {
+      const [writer, reader] = [clients[step % THREADS]!, clients[(step + 1) % THREADS]!];
+      await writer.query(`UPDATE t SET v = ${step} WHERE id = 1; INSERT INTO t (v) VALUES (NULL)`);
+      assert.equal(await one(reader, 'SELECT v FROM t WHERE id = 1'), step);
+      assert.equal(await one(reader, 'SELECT MAX(id) FROM t'), step + 1);
+    }
+    const [a, b, c] = clients as [Connection, Connection, Connection];
+    await a.query("ALTER TABLE t ADD w INT DEFAULT 7; SET GLOBAL long_query_time = 3; CREATE USER u IDENTIFIED BY 'p'");
+    assert.equal(await one(b, 'SELECT w + @@global.long_query_time FROM t WHERE id = 1'), 10);
+    await b.query('GRANT SELECT ON d.t TO u');
+    const user = await connect({
+      uri: undefined,
+      port: server.sqlPort,
+      user: 'u',
+      password: 'p',
+      ssl: { rejectUnauthorized: false },
+    });
+    assert.equal(await one(user, 'SELECT COUNT(*) FROM d.t'), 41);
+    await c.query('REVOKE SELECT ON d.t FROM u');
+    await assert.rejects(user.query('SELECT * FROM d.t'), { errno: 1142 });
+    await user.end();
+  });
+
+  test('reads send no message, and a transaction sends one for each locking statement and one for its commit', async () => {
+    const sent = (): Promise<number> => metricOf('shoal_node_requests{store="remote"');
+    const served = (): Promise<number> => metricOf('shoal_node_requests{store="local"');
+    const countDuring = async (sql: string, times: number): Promise<number> => {
+      const [sentBefore, servedBefore] = [await sent(), await served()];
+      const reads = 'SELECT v FROM t WHERE id = 1;'.repeat(times);
+      await clients[0]!.query(sql.repeat(times) + reads);
+      await eventually(async () => assert.ok((await served()) >= servedBefore + times));
+      return (await sent()) - sentBefore;
+    };
+    // Threads renew their leases meanwhile.
+    await eventually(async () => assert.ok((await countDuring('SELECT SUM(v) FROM t WHERE id < 30;', 500)) < 50));
+    const messages = await countDuring('BEGIN; UPDATE t SET v = v + 1 WHERE id = 1; COMMIT;', 200);
+    assert.ok(messages < 2.4 * 200, `${messages} messages`);
+  });
+
+  test('locks, deadlocks, GET_LOCK, XA, KILL and the process list span the threads', async () => {
+    const [a, b, c] = clients as [Connection, Connection, Connection];
+    await a.query('BEGIN; UPDATE t SET v = 1 WHERE id = 1');
+    await b.query('BEGIN; UPDATE t SET v = 2 WHERE id = 2');
+    const waiting = a.query('UPDATE t SET v = 1 WHERE id = 2');
+    await eventually(async () =>
+      assert.equal(await one(c, 'SELECT COUNT(*) FROM performance_schema.data_lock_waits'), 1),
+    );
+    const outcomes = await Promise.allSettled([waiting, b.query('UPDATE t SET v = 2 WHERE id = 1')]);
+    assert.deepEqual(
+      outcomes.flatMap((each) => (each.status === 'rejected' ? each.reason.errno : [])),
+      [1213],
+    );
+    for (const client of [a, b]) await client.query('ROLLBACK');
+    assert.deepEqual([await one(a, "SELECT GET_LOCK('l', 0)"), await one(b, "SELECT GET_LOCK('l', 0)")], [1, 0]);
+    await a.query("XA START 'x'; UPDATE t SET w = 8 WHERE id = 1; XA END 'x'; XA PREPARE 'x'");
+    assert.equal(await one(c, 'SELECT w FROM t WHERE id = 1'), 7);
+    await b.query("XA COMMIT 'x'");
+    assert.equal(await one(c, 'SELECT w FROM t WHERE id = 1'), 8);
+    const sleeping = one(b, 'SELECT SLEEP(600)');
+    const sleeper = "SELECT id FROM information_schema.processlist WHERE info = 'SELECT SLEEP(600)'";
+    await eventually(async () => assert.equal(await one(c, sleeper), b.threadId));
+    await c.query(`KILL QUERY ${b.threadId}`);
+    assert.equal(await sleeping, 1);
+  });
+
+  test('limits, counters, summaries, metrics and logs are those of the whole server', async () => {
+    const [a, b] = clients as [Connection, Connection];
+    await a.query("SET GLOBAL general_log_file = 'log/all.log', general_log = ON");
+    await b.query('TRUNCATE performance_schema.events_statements_summary_by_digest');
+    const before = await statusOf(a, 'Com_do');
+    for (const client of clients) await client.query("DO 'everywhere'");
+    assert.deepEqual(
+      [await statusOf(b, 'Com_do'), await statusOf(b, 'Threads_connected')],
+      [before + THREADS, THREADS],
+    );
+    const digests =
+      "SELECT count_star FROM performance_schema.events_statements_summary_by_digest WHERE digest_text = 'DO ?'";
+    assert.deepEqual(await columnOf(b, digests), [THREADS]);
+    await a.query('SET GLOBAL general_log = OFF; FLUSH GENERAL LOGS');
+    assert.equal((await readFile(join(directory, 'log/all.log'), 'utf8')).match(/everywhere/g)?.length, THREADS);
+    await eventually(async () => assert.equal(await metricOf('shoal_sql_connections '), THREADS));
+    assert.equal(await one(b, 'SELECT COUNT(*) FROM information_schema.cluster_info'), 1);
+    await a.query(`SET GLOBAL max_connections = ${THREADS}`);
+    const administrator = await connect();
+    await assert.rejects(connect(), { errno: 1040 });
+    await administrator.query('SET GLOBAL max_connections = DEFAULT');
+    await administrator.end();
+  });
+
+  test('every thread uses the one binlog, the one columnar replica and the backups', async () => {
+    const [a, b] = clients as [Connection, Connection];
+    await a.query('ALTER TABLE t SET TIFLASH REPLICA 1');
+    for (const [at, client] of clients.entries()) {
+      await eventually(async () =>
+        assert.equal(await one(client, 'SELECT available FROM information_schema.tiflash_replica'), 1),
+      );
+      await clients[(at + 1) % THREADS]!.query(`UPDATE t SET w = ${100 + at}`);
+      const gtids = await one(client, 'SELECT @@global.gtid_executed');
+      assert.equal(await one(clients[(at + 2) % THREADS]!, 'SELECT @@global.gtid_executed'), gtids);
+      await client.query("SET tidb_isolation_read_engines = 'tiflash'");
+      assert.equal(await one(client, 'SELECT MIN(w) FROM t'), 100 + at);
+      await client.query('SET tidb_isolation_read_engines = DEFAULT');
+    }
+    const file = await one(a, 'SHOW BINARY LOG STATUS');
+    assert.ok((await columnOf(b, `SHOW BINLOG EVENTS IN '${file}'`)).length > 500);
+    await assert.rejects(b.query("SHOW BINLOG EVENTS IN 'binlog.999999'"), { errno: 1220 });
+    await a.query(`OPTIMIZE TABLE t; BACKUP DATABASE * TO 'local://${directory}/backup'`);
+    await b.query(`RESTORE TABLE d.t AS restored FROM 'local://${directory}/backup'`);
+    assert.equal(await one(a, 'SELECT SUM(w) FROM restored'), await one(a, 'SELECT SUM(w) FROM t'));
+  });
+
+  test('a thread that dies loses only its connections, whose transactions roll back', async () => {
+    const [dying, ...others] = clients as [Connection, Connection];
+    await dying.query("BEGIN; UPDATE t SET w = -1 WHERE id = 1; DO GET_LOCK('of the dead', 0)");
+    const lost = assert.rejects(dying.query('DO SLEEP(600)'), { fatal: true });
+    await writeFile(join(directory, 'end-thread-1'), '');
+    await lost;
+    for (const client of others) await client.query('UPDATE t SET w = w + 1 WHERE id = 1');
+    assert.equal(await one(others[0], 'SELECT w FROM t WHERE id = 1'), 106);
+    assert.equal(await one(others[0], "SELECT GET_LOCK('of the dead', 60)"), 1);
+    await others[0].query('ALTER TABLE t ADD KEY (w)');
+    await eventually(async () => {
+      const client = await connect();
+      await client.end();
+      assert.ok(!others.map(threadOf).includes(threadOf(client)), 'another thread takes its place');
+    });
+  });
+
+  test('after kill -9, the directory opens with any number of cores', async () => {
+    for (const cores of [1, THREADS, THREADS, 2]) {
+      const [writer] = clients.slice(-1) as [Connection];
+      await writer.query('SET GLOBAL long_query_time = 4; INSERT INTO t (v) VALUES (-5)');
+      const id = Number(await one(writer, 'SELECT LAST_INSERT_ID()'));
+      await writer.query('BEGIN; DELETE FROM t');
+      await restart('kill', cores);
+      assert.deepEqual(await columnOf(clients[0]!, 'SELECT MAX(id) FROM t UNION ALL SELECT @@long_query_time'), [
+        id,
+        10,
+      ]);
+      await clients[1]!.query('ADMIN CHECK TABLE t');
+    }
+  });
+});

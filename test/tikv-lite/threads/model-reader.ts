@@ -1,0 +1,99 @@
+/** A reading thread of the model test. A failed assertion ends it. */
+
+import assert from 'node:assert/strict';
+import {
+  batchesOver,
+  type Key,
+  nextKey,
+  parentThreadLink,
+  realEnv,
+  SeededRandom,
+  ThreadLink,
+  type Ts,
+  yieldNow,
+} from '../../../base/index.ts';
+import { DATA_FAMILY, dataKey, familyRange, plainUserKey } from '../../../tikv-lite/mvcc/keys.ts';
+import { NotSharedError, SharedEngine } from '../../../tikv-lite/threads/shared-engine.ts';
+import { SharedReads } from '../../../tikv-lite/threads/shared-reads.ts';
+import { WriteLog } from '../../../tikv-lite/threads/write-log.ts';
+import { CELLS, changesOf, decodeValue, encodeValue, LAST_COMMIT, type ReaderData, stall } from './model.ts';
+
+const { port, data } = parentThreadLink()!;
+const { seed, memory, cells } = data as ReaderData;
+const random = new SeededRandom(realEnv.random.below(2 ** 30));
+const link = new ThreadLink(batchesOver(port), realEnv.timers);
+const writer = link.notified<{ release(view: number): void }>('writer');
+const log = new WriteLog(memory);
+const engine = new SharedEngine({ ...realEnv, log, cacheBytes: 1 << 20, release: writer.release });
+const reads = new SharedReads(engine, log.maxTs, realEnv.timers);
+link.serve('reader', engine);
+
+const expected = new Map<Key, { commit: number; padding: number }>();
+let modelledCommits = 0;
+/** The last commit that a read at `ts` has seen. No later one may have a timestamp up to `ts`. */
+let lastRead: { commit: number; ts: number } | undefined;
+
+function catchUp(isAllowed: () => boolean): boolean {
+  const acknowledged = Atomics.load(cells, CELLS.acknowledged);
+  if (!isAllowed()) {
+    Atomics.add(cells, CELLS.refusals, 1);
+    return false;
+  }
+  const value = engine.get(dataKey(LAST_COMMIT));
+  assert.ok((value === undefined ? 0 : decodeValue(value).commit) >= acknowledged, 'an acknowledged commit is missing');
+  return true;
+}
+
+/** A scan returns the state after one commit, also if the thread stalls while the log moves on. */
+async function checkScan(): Promise<void> {
+  if (!catchUp(() => engine.catchUp())) return;
+  if (random.below(20) === 0) stall(random.below(60));
+  const reverse = random.below(2) === 0;
+  const pairs = await engine.scan(familyRange(DATA_FAMILY, { start: '' as Key }), 10_000, reverse);
+  const found = reverse ? pairs.toReversed() : pairs;
+  const commits = found.length === 0 ? 0 : decodeValue(found.at(-1)!.value).commit;
+  assert.ok(commits >= modelledCommits, 'a scan went back in time');
+  while (modelledCommits < commits) {
+    for (const [key, padding] of changesOf(seed, ++modelledCommits)) {
+      if (padding === undefined) expected.delete(key);
+      else expected.set(key, { commit: modelledCommits, padding });
+    }
+  }
+  assert.deepEqual(
+    found.map(({ key }) => plainUserKey(key)),
+    [...expected.keys()].sort(),
+    'a scan has other keys than the model',
+  );
+  for (const { key, value } of found) {
+    const { commit, padding } = expected.get(plainUserKey(key))!;
+    const isRight = encodeValue(commit, decodeValue(value).commitTs, padding).equals(value);
+    assert.ok(isRight, 'a scan has another value than the model');
+  }
+  Atomics.add(cells, CELLS.checkedScans, 1);
+}
+
+/** A read that no prewrite blocks has seen everything that ever commits at or below its timestamp. */
+function checkLocks(): void {
+  const ts = Atomics.add(cells, CELLS.clock, 1) + 1;
+  const range = { start: LAST_COMMIT, end: nextKey(LAST_COMMIT) };
+  if (!catchUp(() => reads.canRead(BigInt(ts) as Ts, [range]))) return;
+  const value = engine.get(dataKey(LAST_COMMIT));
+  if (value === undefined) return;
+  const { commit, commitTs } = decodeValue(value);
+  if (lastRead !== undefined && commit > lastRead.commit) {
+    assert.ok(commitTs > lastRead.ts, 'a commit came to lie below an earlier read');
+    Atomics.add(cells, CELLS.checkedLocks, 1);
+  }
+  lastRead = { commit, ts };
+}
+
+for (;;) {
+  try {
+    if (random.below(8) === 0) await checkScan();
+    else checkLocks();
+  } catch (error) {
+    if (!(error instanceof NotSharedError)) throw error;
+  }
+  if (random.below(4) === 0) stall(0.2);
+  await yieldNow(realEnv.timers);
+}

@@ -1,0 +1,167 @@
+/** The store client of a SQL thread. It reads shared memory where it can, and sends all other calls to the store's thread. */
+
+import {
+  type Env,
+  isBug,
+  isPromise,
+  type Key,
+  type KeyRange,
+  MAX_TS,
+  type Notified,
+  nextKey,
+  type Remote,
+  reportIfBug,
+  type StoreId,
+  type ThreadLink,
+  type ValueOrPromise,
+} from '../../base/index.ts';
+import type { PackedScanPage } from '../mvcc/packed-page.ts';
+import { LockedRead, type ReadTs, readNewest } from '../mvcc/read.ts';
+import type { RegionArguments, RegionMethod, RegionReply, RequestContext, StoreClient } from '../txn/kv-service.ts';
+import type { RegionFastPaths } from '../txn/region-service.ts';
+import { scanRanges } from '../txn/scan-ranges.ts';
+import type { ViewReader } from './published-view.ts';
+import { SharedEngine } from './shared-engine.ts';
+import { SharedReads } from './shared-reads.ts';
+import { READER_SERVICE, STORE_SERVICE, type ThreadStoreService } from './store-service.ts';
+import { type LogMemory, WriteLog } from './write-log.ts';
+
+export interface ThreadStoresOptions extends Pick<Env, 'disk' | 'clock' | 'timers'> {
+  readonly link: ThreadLink;
+  readonly memory: LogMemory;
+  /** The memory for cached blocks, indexes and Bloom filters. */
+  readonly cacheBytes: number;
+}
+
+/** The result of a read that this thread cannot serve. */
+const NOT_SHARED = Symbol('not shared');
+
+function rangeOfKey(key: Key): KeyRange {
+  return { start: key, end: nextKey(key) };
+}
+
+export class ThreadStores implements StoreClient, RegionFastPaths {
+  /** The numbers of calls that this thread has served, and has sent to the store's. */
+  readonly calls = { local: 0, remote: 0 };
+  readonly #engine: SharedEngine;
+  readonly #reads: SharedReads;
+  readonly #call: Remote<ThreadStoreService>['call'];
+  readonly #notified: Notified<ThreadStoreService>;
+
+  constructor(options: ThreadStoresOptions) {
+    const { link, timers } = options;
+    const log = new WriteLog(options.memory);
+    this.#call = link.remote<ThreadStoreService>(STORE_SERVICE).call;
+    this.#notified = link.notified<ThreadStoreService>(STORE_SERVICE);
+    this.#engine = new SharedEngine({ ...options, log, release: this.#notified.release });
+    this.#reads = new SharedReads(this.#engine, log.maxTs, timers);
+    link.serve<ViewReader>(READER_SERVICE, this.#engine);
+    this.#notified.subscribe();
+  }
+
+  call<M extends RegionMethod>(
+    _storeId: StoreId,
+    context: RequestContext,
+    method: M,
+    args: RegionArguments<M>,
+  ): ValueOrPromise<RegionReply<M>> {
+    let reply: unknown;
+    try {
+      reply = this.#read(method, args);
+    } catch (error) {
+      if (isBug(error)) throw error;
+      reply = NOT_SHARED;
+    }
+    if (reply === NOT_SHARED) return this.#send(context, method, args);
+    this.calls.local++;
+    if (!isPromise(reply)) return reply as RegionReply<M>;
+    const read = reply as Promise<RegionReply<M>>;
+    return read.catch((error: unknown) => (isBug(error) ? read : this.#send(context, method, args)));
+  }
+
+  #read(method: RegionMethod, args: unknown): unknown {
+    const reads = this.#reads;
+    switch (method) {
+      case 'getLatest': {
+        const [key] = args as RegionArguments<'getLatest'>;
+        return reads.canRead(MAX_TS, [rangeOfKey(key)]) ? reads.getLatest(key) : NOT_SHARED;
+      }
+      case 'get': {
+        const [key, at] = args as RegionArguments<'get'>;
+        return reads.canRead(at.ts, [rangeOfKey(key)]) ? reads.get(key, at, undefined) : NOT_SHARED;
+      }
+      case 'batchGet': {
+        const [keys, at] = args as RegionArguments<'batchGet'>;
+        return reads.canRead(at.ts, keys.map(rangeOfKey)) ? reads.batchGet(keys, at, undefined) : NOT_SHARED;
+      }
+      case 'scan': {
+        const [range, at, limit, reverse] = args as RegionArguments<'scan'>;
+        return reads.canRead(at.ts, [range]) ? reads.scan(range, at, limit, reverse, undefined) : NOT_SHARED;
+      }
+      case 'scanRanges': {
+        const [request] = args as RegionArguments<'scanRanges'>;
+        const isPlain = request.lock === undefined && reads.canRead(request.at.ts, request.ranges);
+        return isPlain ? scanRanges(reads, request) : NOT_SHARED;
+      }
+      default:
+        return NOT_SHARED;
+    }
+  }
+
+  #send<M extends RegionMethod>(context: RequestContext, method: M, args: RegionArguments<M>): Promise<RegionReply<M>> {
+    this.calls.remote++;
+    const reply = this.#call(context, method, args) as Promise<RegionReply<M>>;
+    const mayBeLocked = method === 'get' || method === 'getLatest' || method === 'scan' || method === 'coprocessor';
+    return mayBeLocked ? reply.then(withLockedReadClass) : reply;
+  }
+
+  peek(key: Key): Uint8Array | undefined {
+    try {
+      const value = this.#engine.catchUp() && !this.#engine.isSlow ? readNewest(this.#engine, key) : undefined;
+      return isPromise(value) ? undefined : value;
+    } catch (error) {
+      return reportIfBug(error);
+    }
+  }
+
+  sendKeepAlive(): boolean {
+    this.#notified.keepAlive();
+    return false;
+  }
+
+  close(): Promise<void> {
+    return this.#engine.close();
+  }
+
+  // Of the fast paths, this thread has only the one that needs no range cache.
+
+  fastPathsOf(): RegionFastPaths {
+    return this;
+  }
+
+  scanPacked(range: KeyRange, at: ReadTs, limit: number): ValueOrPromise<PackedScanPage | undefined> {
+    try {
+      if (!this.#reads.canRead(at.ts, [range])) return undefined;
+      const page = this.#reads.scanPacked(range, at, limit, undefined);
+      return isPromise(page) ? page.catch(reportIfBug) : page;
+    } catch (error) {
+      return reportIfBug(error);
+    }
+  }
+
+  borrowRanges(): undefined {}
+
+  borrowPage(): undefined {}
+
+  packCached(): undefined {}
+
+  borrowKeys(): boolean {
+    return false;
+  }
+}
+
+/** A message does not keep the class of an object. */
+function withLockedReadClass<Reply>(reply: Reply): Reply {
+  const { lock } = (reply ?? {}) as Partial<LockedRead>;
+  return lock === undefined ? reply : (new LockedRead(lock) as Reply);
+}
