@@ -31,6 +31,7 @@ import { runLoad } from './load/main.ts';
 import { runMemory } from './memory/main.ts';
 import { runMigrate } from './migrate/main.ts';
 import { runNeighbours } from './neighbours/main.ts';
+import { runCores } from './oltp/cores.ts';
 import { runOltp } from './oltp/main.ts';
 import { runPaced } from './oltp/paced.ts';
 import { runSteady } from './oltp/steady.ts';
@@ -64,6 +65,7 @@ const benchmarks: Readonly<Record<string, (argv: readonly string[]) => Promise<n
   columnar: runColumnar,
   connections: runConnections,
   contention: runContention,
+  cores: runCores,
   dashboard: runDashboard,
   'dashboard-views': runDashboardViews,
   dml: runDml,

@@ -18,9 +18,18 @@ export function cpuMicros(pid: number | undefined): number | undefined {
   }
 }
 
+function taskMicros(pid: number | undefined, task: string): number {
+  return Number.parseInt(readFileSync(`/proc/${pid}/task/${task}/schedstat`, 'latin1'), 10) / 1000;
+}
+
 /** The CPU time of the thread that runs a process's event loop. */
 export function mainThreadMicros(pid: number | undefined): number {
-  return Number.parseInt(readFileSync(`/proc/${pid}/task/${pid}/schedstat`, 'latin1'), 10) / 1000;
+  return taskMicros(pid, String(pid));
+}
+
+/** The CPU time of each thread of a process, by its id. */
+export function threadMicros(pid: number | undefined): ReadonlyMap<string, number> {
+  return new Map(readdirSync(`/proc/${pid}/task`).map((task) => [task, taskMicros(pid, task)]));
 }
 
 /** The bytes that a process and its children have passed to write calls; undefined where /proc is missing. */

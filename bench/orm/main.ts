@@ -12,7 +12,6 @@
 import { parseArgs } from 'node:util';
 import type { Connection } from 'mysql2/promise';
 import { defined } from '../../base/index.ts';
-import { freePorts } from '../../test/support/free-ports.ts';
 import { cpuMicros } from '../oltp/cpu-time.ts';
 import { untilAtRest } from '../oltp/rest.ts';
 import { connect, connectToEmpty, costOf, geometricMean, median, withServers } from '../oltp/side-by-side.ts';
@@ -21,8 +20,6 @@ import { DATABASE, loadHelpdesk, type Sizes, sizesOf } from './helpdesk.ts';
 import type { Request } from './requests.ts';
 
 const CLIENTS = 4;
-/** A server with several nodes takes this many ports, starting at its MySQL port. */
-const PORTS_OF_LOCAL_NODES = 100;
 const SLICE_MS = 100;
 const CACHE_MB_PER_SCALE = 128;
 
@@ -100,8 +97,7 @@ export async function runOrm(
     }
     await Promise.all([...own.connections, ...other.connections].map((connection) => connection.end()));
   };
-  const [sqlPort = 0] = flags.cores === undefined ? [] : await freePorts(PORTS_OF_LOCAL_NODES);
-  const options = { sqlPort, extraArguments: flags.cores === undefined ? [] : ['--cores', flags.cores] };
+  const options = { extraArguments: flags.cores === undefined ? [] : ['--cores', flags.cores] };
   await withServers(flags.peer, compare, CACHE_MB_PER_SCALE * Math.ceil(1 + Number(flags.scale)), options);
   const results = measured.map(({ request: { name }, ownRounds, otherRounds }) => {
     const [shoalMicros, peerMicros] = [median(ownRounds), median(otherRounds)];
