@@ -7,6 +7,12 @@ import { sqlErrors } from '../../engine/index.ts';
 import { type DropTable, nodesOfKind, quoteQualified, statementSource, type TableName } from '../../parser/index.ts';
 import { checkIgnoredClauses } from '../execution/ddl/compatibility/ignored-clauses.ts';
 import { withSessionMeaning } from '../execution/ddl/compatibility/session-meaning.ts';
+import {
+  type CopyTarget,
+  copyIntoTable,
+  copyWithStatement,
+  type SessionStorageAndSchema,
+} from '../execution/ddl/copy-into-table.ts';
 import type { RowCopier } from '../execution/ddl/create-table-select.ts';
 import { type DdlContext, qualify, storedDatabase } from '../execution/ddl/ddl-context.ts';
 import { untilAlteredTablesMigrated, withDdlLocks } from '../execution/ddl/ddl-locks.ts';
@@ -15,12 +21,6 @@ import { definerOf, routineInfo } from '../execution/ddl/program-statements.ts';
 import { loggedDefinition } from '../execution/ddl/program-text.ts';
 import { showTableLike } from '../execution/ddl/show-create.ts';
 import { jobRecorderOf } from '../execution/ddl/statement-job.ts';
-import {
-  type CopyTarget,
-  copyIntoTable,
-  copyWithStatement,
-  type SessionStorageAndSchema,
-} from '../execution/dml/copy-into-table.ts';
 import { okOutcome } from '../execution/dml/write-outcome.ts';
 import { changeKeys } from '../metadata/metadata-transaction.ts';
 import { statementLogger } from '../schema/catalog/binlog-records.ts';

@@ -13,10 +13,10 @@ import { tableCodec } from '../../schema/table/table-codec.ts';
 import { WriteSession } from '../../schema/table/write-session.ts';
 import { inTransaction } from '../../statement/in-transaction.ts';
 import type { StatementContext } from '../../statement/statement-context.ts';
-import { deferIndexes } from '../ddl/deferred-indexes.ts';
-import { loadIndexes } from '../ddl/index-load.ts';
-import type { InsertBatches } from './insert.ts';
-import type { WrittenRows } from './written-rows.ts';
+import type { InsertBatches } from '../dml/insert.ts';
+import type { WrittenRows } from '../dml/written-rows.ts';
+import { deferIndexes } from './deferred-indexes.ts';
+import { loadIndexes } from './index-load.ts';
 
 /** A batch ends when its write buffer has this size, which about 1,000 narrow rows reach. */
 const BATCH_BYTES = 96 << 10;

@@ -15,9 +15,9 @@ import type { Catalog } from '../../schema/catalog/catalog.ts';
 import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
 import { inTransaction } from '../../statement/in-transaction.ts';
 import type { StatementContext, StatementOutcome } from '../../statement/statement-context.ts';
+import { type InsertBatches, InsertPlan } from '../dml/insert.ts';
+import { type WrittenRow, WrittenRows } from '../dml/written-rows.ts';
 import { IngestedInsert } from './ingested-insert.ts';
-import { type InsertBatches, InsertPlan } from './insert.ts';
-import { type WrittenRow, WrittenRows } from './written-rows.ts';
 
 const TRANSACTION_BYTES = 1 << 30;
 
