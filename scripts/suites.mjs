@@ -134,6 +134,7 @@ export const CI = [
   ),
   script('fuzz-columns', 1, 'fuzz diff --columns --statements 1000 --seed 1', INSTALLS),
   script('sweep-sample', 1.5, 'test:sweep', { ...INSTALLS, env: sample(20) }),
+  script('fuzz-cascades', 1, 'fuzz cascades --statements 500 --seed 1', INSTALLS),
   script('fuzz-cache', 1, 'fuzz cache --statements 3000 --seed 1'),
   script('equivalence', 2, 'fuzz equivalence --statements 2500 --seed 2'),
   script('chaos', 2, 'test:chaos --rounds 15 --seed 20'),

@@ -8,6 +8,7 @@
  *   npm run fuzz -- cache [--minutes 10 | --statements N] [--seed N] [--round N] [--first] [--nodes | --shoal URL]      needs no MySQL
  *   npm run fuzz -- plans [--minutes N | --statements 1500] [--seed N] [--mysql URL] [--shoal URL [--loaded]]      compares rows examined
  *                         [--engines]      compares the work of the chosen engine with the other's, without MySQL
+ *   npm run fuzz -- cascades [--minutes 10 | --statements N] [--seed N] [--round N] [--mysql URL] [--nodes | --shoal URL]
  *   npm run fuzz -- planted [--mysql URL]      checks that the fuzzer finds the faults in `planted.ts`
  */
 
@@ -21,6 +22,7 @@ import { RANDOM_RUN_OPTIONS, RandomRun, repeatLine } from '../support/random-run
 import { isOnTikv, TIKV_STORES } from '../support/tikv.ts';
 import { openServer, type Servers } from './answers.ts';
 import { APPLICATION_SUBJECTS, runApplicationRounds } from './application/rounds.ts';
+import { CascadeComparison } from './cascades.ts';
 import { NAMED_ZONES, systemZoneOf } from './conditions.ts';
 import { Equivalence } from './equivalence/equivalence.ts';
 import { openVariants } from './equivalence/variants.ts';
@@ -88,7 +90,9 @@ function withServers<T>(mysql: string, run: (servers: Servers, urls: Urls) => Pr
   });
 }
 
-async function runRounds(test: Pick<Differ | Equivalence | CacheComparison, 'progress' | 'round'>): Promise<void> {
+async function runRounds(
+  test: Pick<Differ | Equivalence | CacheComparison | CascadeComparison, 'progress' | 'round'>,
+): Promise<void> {
   const { progress } = test;
   const isOver = (): boolean => !randomRun.hasMore(progress.statements) || (values.first && progress.failed > 0);
   for (let round = Number(values.round ?? 0); !isOver(); round++) {
@@ -138,6 +142,14 @@ async function compareWithUncached(url: string): Promise<number> {
   const { statements, fromCache, failed } = test.progress;
   console.log(`${statements} statements: ${fromCache} with a cached plan`);
   console.log(`${statements - failed} passed, ${failed} failed`);
+  return failed;
+}
+
+async function compareCascades(urls: Urls): Promise<number> {
+  const test = new CascadeComparison(urls);
+  await runRounds(test);
+  const { statements, failed } = test.progress;
+  console.log(`${Math.max(0, statements - failed)} passed, ${failed} failed`);
   return failed;
 }
 
@@ -211,5 +223,7 @@ const mysql = values.mysql ?? (await startMySql(OPTIONS, { systemTimeZone, timeZ
 if (positionals[0] === 'plans') {
   process.exit((await withServers(mysql, (servers) => comparePlans(servers, planRun))) ? 0 : 1);
 }
+if (positionals[0] === 'cascades')
+  process.exit((await withShoal((shoal) => compareCascades({ shoal, mysql }))) === 0 ? 0 : FOUND_DIFFERENCES);
 const failures = positionals[0] === 'planted' ? missedPlants(mysql) : await withServers(mysql, compare);
 process.exit(failures === 0 ? 0 : FOUND_DIFFERENCES);

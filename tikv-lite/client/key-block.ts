@@ -81,9 +81,18 @@ export class KeyBlock implements WordEncodedKeys {
     return this.#sortedKeyIndexes;
   }
 
-  /** Returns the number of keys in `order` that are less than `key`. */
-  countBelow(order: Uint16Array, key: Key): number {
-    return partitionPoint(0, order.length, (at) => this.keyAt(order[at]!) < key);
+  /** Returns where the keys of a range begin and end in `inOrder()`, or undefined if there are none. See `boundsOf`. */
+  positionsWithin(bounds: WordEncodedKeys): readonly [from: number, to: number] | undefined {
+    const order = this.inOrder();
+    const from = this.#firstNotBelow(order, 0, bounds, 0);
+    if (from === order.length) return undefined;
+    if (bounds.lengths.length === 1) return [from, order.length];
+    if (compareKeys(this, order[from]!, bounds, 1) >= 0) return undefined;
+    return [from, this.#firstNotBelow(order, from + 1, bounds, 1)];
+  }
+
+  #firstNotBelow(order: Uint16Array, from: number, bounds: WordEncodedKeys, bound: number): number {
+    return partitionPoint(from, order.length, (at) => compareKeys(this, order[at]!, bounds, bound) < 0);
   }
 
   /** Merges by binary search, because a transaction adds few keys between two scans. */

@@ -4,6 +4,9 @@
  * equal words form new groups.
  */
 
+import { type KeyRange, MIN_KEY } from '../../base/index.ts';
+import { ABOVE_ALL_KEYS, endOf } from '../kv/key-tree.ts';
+
 /** Keys indexed by number. Each is word-aligned and zero-padded. */
 export interface WordEncodedKeys {
   readonly words: Int32Array;
@@ -24,6 +27,24 @@ interface EqualPrefixGroup {
   readonly from: number;
   readonly to: number;
   readonly word: number;
+}
+
+/** Encodes the start of a range as key 0, and its end, if it has one, as key 1. */
+export function boundsOf(range: KeyRange): WordEncodedKeys {
+  const [start, end] = range.start < endOf(range) ? [range.start, endOf(range)] : [MIN_KEY, MIN_KEY];
+  const keys = end === ABOVE_ALL_KEYS ? [start] : [start, end];
+  const words: number[] = [];
+  const starts = [0];
+  for (const key of keys) {
+    for (let at = 0; at < key.length; at += 4) {
+      let word = 0;
+      for (let i = Math.min(key.length, at + 4) - 1; i >= at; i--) word = (word << 8) | key.charCodeAt(i);
+      words.push(word);
+    }
+    starts.push(words.length);
+  }
+  const lengths = keys.map(({ length }) => length);
+  return { words: new Int32Array(words), starts: new Int32Array(starts), lengths: new Int32Array(lengths) };
 }
 
 /** Returns a negative number, zero or a positive number. */

@@ -264,9 +264,9 @@ export class Membuffer {
     return reverse ? descending(frozen, range) : ascending(frozen, range);
   }
 
-  /** Returns false only if no key of the range was written. */
-  mayTouch(range: KeyRange): boolean {
-    if (this.#packed !== undefined) return true;
+  /** Returns whether a key of the range was written. */
+  touches(range: KeyRange): boolean {
+    if (this.#packed !== undefined) return this.#packed.touches(range);
     this.#tree ??= this.#buildTree();
     const key = this.#tree.getPairOrNextHigher(range.start)?.[0];
     return key !== undefined && key < endOf(range);

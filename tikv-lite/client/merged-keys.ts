@@ -3,10 +3,9 @@
  * occurs in more than one block.
  */
 
-import { type KeyRange, KWayMerge, singleBatch } from '../../base/index.ts';
-import { endOf } from '../kv/key-tree.ts';
+import { KWayMerge, singleBatch } from '../../base/index.ts';
 import { BLOCK_BITS, type KeyBlock } from './key-block.ts';
-import { compareKeys } from './key-order.ts';
+import { compareKeys, type WordEncodedKeys } from './key-order.ts';
 
 export const NO_KEY = -1;
 
@@ -25,7 +24,7 @@ export class MergedKeys {
   readonly #merge: KWayMerge<BlockKeys>;
   readonly #scanDirection: number;
 
-  constructor(blocks: readonly KeyBlock[], range: KeyRange, reverse: boolean) {
+  constructor(blocks: readonly KeyBlock[], bounds: WordEncodedKeys, reverse: boolean) {
     const step = reverse ? -1 : 1;
     this.#scanDirection = step;
     this.#merge = new KWayMerge({
@@ -34,9 +33,10 @@ export class MergedKeys {
         compareKeys(left.block, left.order[left.start + i * step]!, right.block, right.order[right.start + k * step]!),
     });
     for (const [i, block] of blocks.entries()) {
+      const positions = block.positionsWithin(bounds);
+      if (positions === undefined) continue;
+      const [from, to] = positions;
       const order = block.inOrder();
-      const from = block.countBelow(order, range.start);
-      const to = block.countBelow(order, endOf(range));
       const start = reverse ? to - 1 : from;
       this.#merge.add(singleBatch({ block, first: i << BLOCK_BITS, order, start, length: to - from }));
     }

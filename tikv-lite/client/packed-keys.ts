@@ -5,7 +5,7 @@
 
 import type { Key, KeyRange } from '../../base/index.ts';
 import { BLOCK_BITS, KEYS_PER_BLOCK, KeyBlock } from './key-block.ts';
-import { compareKeys } from './key-order.ts';
+import { boundsOf, compareKeys } from './key-order.ts';
 import { MergedKeys, NO_KEY } from './merged-keys.ts';
 
 const BLOCK_OFFSET_MASK = KEYS_PER_BLOCK - 1;
@@ -76,7 +76,12 @@ export class PackedKeys {
   }
 
   inOrder(range: KeyRange, reverse: boolean): MergedKeys {
-    return new MergedKeys(this.#blocks, range, reverse);
+    return new MergedKeys(this.#blocks, boundsOf(range), reverse);
+  }
+
+  hasKeyIn(range: KeyRange): boolean {
+    const bounds = boundsOf(range);
+    return this.#blocks.some((block) => block.positionsWithin(bounds) !== undefined);
   }
 
   /** Truncates the set to its first `count` keys. The tags of the others must be 0. */

@@ -169,6 +169,10 @@ export class PackedWrites {
     keys.truncate(keyCount);
   }
 
+  touches(range: KeyRange): boolean {
+    return this.#keys.hasKeyIn(range);
+  }
+
   /** Returns a snapshot iterator in key order; it does not see later writes. */
   view(range: KeyRange, reverse: boolean): Iterator<readonly [Key, BufferedWrite]> {
     return this.#writesVisibleAt(this.#keys.inOrder(range, reverse), this.#count);

@@ -321,6 +321,8 @@ export interface Reader {
    * one. If it is absent or returns undefined, the caller uses `batchGet`.
    */
   borrowKeys?(prefix: string, suffixes: readonly string[]): BorrowedPairs | undefined;
+  /** Returns whether the transaction has written a key of the range. Absent from readers of committed data. */
+  hasWritesIn?(range: KeyRange): boolean;
   /** Returns the row count of a table without a scan. Absent or undefined if the store does not track the count. */
   countRecords?(table: TableId): RecordCount | undefined;
   /**

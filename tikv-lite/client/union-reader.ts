@@ -58,14 +58,18 @@ export class UnionReader implements Reader {
     });
   }
 
+  hasWritesIn(range: KeyRange): boolean {
+    return this.buffer.size > 0 && this.buffer.touches(range);
+  }
+
   scan(range: KeyRange, options: ScanOptions): Scanner {
-    if (this.buffer.size === 0 || !this.buffer.mayTouch(range)) return this.snapshot.scan(range, options);
+    if (!this.hasWritesIn(range)) return this.snapshot.scan(range, options);
     const reverse = options.reverse === true;
     return overlayScanner(this.snapshot.scan(range, options), this.buffer.view(range, reverse), reverse);
   }
 
   borrowRanges(ranges: readonly KeyRange[], limit: number): BorrowedRanges | undefined {
-    const touched = this.buffer.size === 0 ? -1 : ranges.findIndex((range) => this.buffer.mayTouch(range));
+    const touched = this.buffer.size === 0 ? -1 : ranges.findIndex((range) => this.buffer.touches(range));
     return this.snapshot.borrowRanges(touched < 0 ? ranges : ranges.slice(0, touched), limit);
   }
 
@@ -79,8 +83,7 @@ export class UnionReader implements Reader {
   }
 
   select(request: DagSelect): DagStream | undefined {
-    const isTouched = (range: KeyRange): boolean => this.buffer.view(range, false).next().done !== true;
-    if (this.buffer.size > 0 && request.ranges.some(isTouched)) return undefined;
+    if (request.ranges.some((range) => this.hasWritesIn(range))) return undefined;
     return this.snapshot.select(request);
   }
 }

@@ -7,7 +7,7 @@ import { chain, type ValueOrPromise } from '../../../base/index.ts';
 import { type Batch, type Handle, type SpillableRowBuffer, SqlError } from '../../../engine/index.ts';
 import type { BoundWrite } from '../../planning/binder/bind-write.ts';
 import { rowBinder } from '../../planning/binder/table-expression.ts';
-import { forEachLockingAhead, lockChildRows, MIN_ROWS_AHEAD, mayLockAhead } from '../../schema/table/lock-ahead.ts';
+import { deleteInBatches, type LockedFamily } from '../../schema/table/cascade-batches.ts';
 import { type RowChanger, RowChangers } from '../../schema/table/row-changer.ts';
 import type { StoredRow } from '../../schema/table/stored-row.ts';
 import { WriteSession } from '../../schema/table/write-session.ts';
@@ -146,22 +146,25 @@ export class DeletePlan {
 
   /** Deletes parent rows one by one, because an earlier cascade may have removed a row, which is then not counted. */
   readonly #deleteParentRows = async (deletion: TargetDeletion, input: readonly Row[]): Promise<void> => {
-    const { target, session } = deletion;
-    const { changer } = target;
-    const process = (at: number): Promise<void> => this.#deleteParentRow(deletion, input[at] as Row);
-    if (input.length < MIN_ROWS_AHEAD || !mayLockAhead(session, changer)) {
-      for (let at = 0; at < input.length; at++) await process(at);
+    const { target, session, returned } = deletion;
+    // Triggers and stored functions may add children between two rows.
+    if (target.changer.triggers.has('DELETE') || returned?.hasSubqueries === true) {
+      for (const values of input) await this.#deleteParentRow(deletion, values, undefined);
       return;
     }
-    const rowsAt = (from: number, end: number): readonly (StoredRow | undefined)[] =>
-      input.slice(from, end).map((values) => target.find(session, values));
-    await forEachLockingAhead(session, input.length, {
-      lock: (from, end) => lockChildRows(session, changer, rowsAt(from, end)),
-      process,
+    await deleteInBatches(session, target.changer, {
+      count: input.length,
+      depth: 0,
+      rowAt: (at) => target.find(session, input[at] as Row),
+      remove: (at, family) => this.#deleteParentRow(deletion, input[at] as Row, family),
     });
   };
 
-  async #deleteParentRow({ target, session, seen, returned }: TargetDeletion, values: Row): Promise<void> {
+  async #deleteParentRow(
+    { target, session, seen, returned }: TargetDeletion,
+    values: Row,
+    family: LockedFamily | undefined,
+  ): Promise<void> {
     const row = target.find(session, values);
     if (row === undefined || seen.has(row.handle)) return;
     const result = returned && (await returned.evaluate(row.values));
@@ -170,7 +173,8 @@ export class DeletePlan {
       if (mark !== undefined) mark = session.transaction.checkpoint();
     };
     try {
-      await target.changer.remove(session, [row], afterTriggers);
+      const { changer } = target;
+      await (family ? changer.removeFamily(session, row, family) : changer.remove(session, [row], afterTriggers));
       seen.add(row.handle);
     } catch (error) {
       if (mark === undefined || !isIgnorable(error)) throw error;
@@ -178,7 +182,8 @@ export class DeletePlan {
       if (error instanceof SqlError) session.evaluation.warnError(error);
     }
     if (result !== undefined && seen.has(row.handle)) await returned?.append(result);
-    await session.pause();
+    const pause = session.pause();
+    if (pause !== undefined) await pause;
   }
 }
 

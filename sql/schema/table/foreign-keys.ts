@@ -17,24 +17,27 @@ import {
 } from '../../../base/index.ts';
 import {
   type Datum,
-  encodeHandleValues,
   type ForeignKeyInfo,
   type Handle,
-  type IndexInfo,
-  isOrderedIndex,
   type SqlError,
   sqlErrors,
   type TableInfo,
 } from '../../../engine/index.ts';
+import { KeyQueue } from '../../../tikv-lite/index.ts';
 import { firstPage } from '../../metadata/range-scans.ts';
 import type { CatalogSnapshot, ReferencingKey } from '../catalog/catalog-snapshot.ts';
 import { LockingReader } from './locking-reader.ts';
+import { rowSearchKey, sparseRow } from './row-search.ts';
 import { isSameValue, type RowImage, type StoredRow } from './stored-row.ts';
 import { tableCodec } from './table-codec.ts';
 import { TableWriter } from './table-writer.ts';
 import type { WriteSession } from './write-session.ts';
 
+/** MySQL's limit on cascades. */
+export const MAX_CASCADE_DEPTH = 15;
 const SCAN_PAGE_SIZE = 256;
+/** From this many children on, locking them together saves requests. */
+const MIN_ROWS_LOCKED_TOGETHER = 4;
 
 /** A foreign key of the table, with the columns that it compares. */
 interface ParentKey {
@@ -55,6 +58,7 @@ export interface ChildKey extends ReferencingKey {
 export class ForeignKeys {
   readonly #database: string;
   readonly #table: TableInfo;
+  /** In the order in which MySQL checks them: by their index, and then by name. */
   readonly #parents: readonly ParentKey[];
   /** Sorted by name, which is the order in which MySQL checks them. */
   readonly children: readonly ChildKey[];
@@ -64,11 +68,16 @@ export class ForeignKeys {
     this.#currentTs = currentTs;
     this.#database = database;
     this.#table = table;
-    this.#parents = table.foreignKeys.map((foreignKey) => {
+    const parents = table.foreignKeys.map((foreignKey) => {
       const parent = schema.table(foreignKey.referencedDatabase, foreignKey.referencedTable);
       const referenced = parent === undefined ? [] : namedOffsets(parent, foreignKey.referencedColumns);
       return { foreignKey, own: namedOffsets(table, foreignKey.columns), parent, referenced };
     });
+    const rank = ({ own }: ParentKey): number => {
+      const index = rowSearchKey(table, own)?.index;
+      return index === undefined || index.primary ? -1 : table.indexes.indexOf(index);
+    };
+    this.#parents = parents.sort((a, b) => rank(a) - rank(b) || (a.foreignKey.name < b.foreignKey.name ? -1 : 1));
     this.children = schema
       .referencingForeignKeys(database, table.name)
       .map((key) => childKey(table, key))
@@ -292,6 +301,11 @@ async function findRows(session: WriteSession, search: RowSearch, ts: Ts): Promi
     while (rows.length < limit) {
       const page = await scanner.next(Math.min(limit - rows.length, SCAN_PAGE_SIZE));
       if (page.length === 0) break;
+      if (needsRows && locks.hasSharedLocks && page.length >= MIN_ROWS_LOCKED_TOGETHER) {
+        const locked = await lockRows(session, reader, writer, page.map(handleOf));
+        rows.push(...locked.filter((row) => prefixOf(row.values) === prefix));
+        continue;
+      }
       for (const pair of page) {
         const handle = handleOf(pair);
         const row = needsRows ? await writer.read(session, handle) : { handle, values };
@@ -302,6 +316,27 @@ async function findRows(session: WriteSession, search: RowSearch, ts: Ts): Promi
     }
   } finally {
     scanner.close();
+  }
+  return rows;
+}
+
+/** Locks and reads the rows that exist, in order. */
+async function lockRows(
+  session: WriteSession,
+  reader: LockingReader,
+  writer: TableWriter,
+  handles: readonly Handle[],
+): Promise<readonly StoredRow[]> {
+  const { codec } = writer;
+  // A row that the transaction has locked before is not checked for changes, so the view must be newer than its lock.
+  await session.locks.advanceToNow();
+  const queue = new KeyQueue();
+  queue.fill(handles.map((handle) => codec.recordKey(handle)));
+  const rows: StoredRow[] = [];
+  while (!queue.isEmpty) {
+    const records = await queue.read({ batchGet: (keys, maxBytes) => reader.batchGetForUpdate(keys, maxBytes) });
+    for (const { key, value } of records) rows.push(writer.decode(session, codec.handleOf(key), value));
+    await session.pause(true);
   }
   return rows;
 }
@@ -349,32 +384,15 @@ type SearchPath =
     };
 
 /** Returns undefined if no index starts with the columns. */
-export function searchPath({ zone }: WriteSession, { table, offsets, wanted }: RowKey): SearchPath | undefined {
-  const codec = tableCodec(table);
-  const indexes = table.indexes.filter(
-    (candidate) => isOrderedIndex(candidate) && indexStartsWithColumns(candidate, offsets),
-  );
-  const index = indexes.find(({ state }) => state === 'public') ?? indexes[0];
-  if (index === undefined) return undefined;
-  const values: Datum[] = table.columns.map(() => null);
-  offsets.forEach((offset, i) => {
-    values[offset] = wanted[i] ?? null;
-  });
-  const isHandle = index.primary && (table.pkIsHandle || table.isCommonHandle);
-  if (isHandle && index.columns.length === offsets.length)
-    return { kind: 'record', handle: codec.handle(values, 0n, zone) };
-  const prefixOf = (row: readonly Datum[]): Key => {
-    const inIndexOrder = index.columns.slice(0, offsets.length).map((part) => row[part.columnOffset] ?? null);
-    return isHandle
-      ? ((codec.recordPrefix + encodeHandleValues(table, inIndexOrder, zone)) as Key)
-      : codec.indexCodec(index).encodePrefix(inIndexOrder, zone);
-  };
-  const handleOf = ({ key, value }: KvPair): Handle =>
-    isHandle ? codec.handleOf(key) : codec.indexCodec(index).decodeHandle(key, value);
-  return { kind: 'prefix', values, prefix: prefixOf(values), prefixOf, handleOf };
-}
-
-function indexStartsWithColumns(index: IndexInfo, offsets: readonly number[]): boolean {
-  const leading = index.columns.slice(0, offsets.length);
-  return leading.length === offsets.length && leading.every((part) => offsets.includes(part.columnOffset));
+function searchPath({ zone }: WriteSession, { table, offsets, wanted }: RowKey): SearchPath | undefined {
+  const search = rowSearchKey(table, offsets);
+  if (search === undefined) return undefined;
+  const values = sparseRow(table, offsets, wanted);
+  if (search.isWholeRecordKey) return { kind: 'record', handle: tableCodec(table).handle(values, 0n, zone) };
+  const prefixOf = (row: readonly Datum[]): Key =>
+    search.keyOf(
+      offsets.map((offset) => row[offset] ?? null),
+      zone,
+    );
+  return { kind: 'prefix', values, prefix: search.keyOf(wanted, zone), prefixOf, handleOf: search.handleOf };
 }

@@ -6,14 +6,10 @@
  * - Shared and range locks cannot be released. They are taken last, and only for the leading rows that cannot fail.
  */
 
-import { type Key, type KeyRange, type KvPair, prefixRange, type ValueOrPromise } from '../../../base/index.ts';
-import { type Datum, type Handle, isCascading } from '../../../engine/index.ts';
-import type { RangeLock } from '../../../tikv-lite/index.ts';
+import type { Key, ValueOrPromise } from '../../../base/index.ts';
+import type { Datum, Handle } from '../../../engine/index.ts';
 import { isTemporaryTable } from '../../metadata/temporary-ids.ts';
-import { searchPath } from './foreign-keys.ts';
-import { LockingReader } from './locking-reader.ts';
 import type { RowChanger } from './row-changer.ts';
-import { inKeyOrder } from './statement-locks.ts';
 import type { StoredRow } from './stored-row.ts';
 import type { NewRow, TableWriter } from './table-writer.ts';
 import type { WriteSession } from './write-session.ts';
@@ -133,80 +129,19 @@ export async function lockNewRows(
   return count;
 }
 
-/** Locks records ahead, and `withKeys` also their unique index entries. Returns whether all are locked. */
+/** Locks records ahead, and `withKeys` also their unique index entries. */
 async function lockStoredRows(
   session: WriteSession,
   writer: TableWriter,
   handles: readonly Handle[],
   withKeys: boolean,
-): Promise<boolean> {
+): Promise<void> {
   const { locks } = session;
   const { codec } = writer;
   const keys = handles.map((handle) => codec.recordKey(handle));
   const records = await locks.readAhead(keys);
-  if (records === undefined || !(await locks.lockAhead(keys, records))) return false;
-  if (!withKeys || !codec.hasUniqueIndex) return true;
+  if (records === undefined || !(await locks.lockAhead(keys, records))) return;
+  if (!withKeys || !codec.hasUniqueIndex) return;
   const rows = Array.from(records, ([key, value]) => writer.decode(session, codec.handleOf(key), value));
-  return locks.lockAhead(rows.flatMap((row) => writer.uniqueKeysToLock(session, row)));
-}
-
-/** The search for the children of several parents under one foreign key. */
-interface ChildRowSearch {
-  readonly writer: TableWriter;
-  /** For each leading parent that can certainly be deleted, its children and the locks of their range. */
-  readonly found: readonly { readonly handles: readonly Handle[]; readonly locks: readonly RangeLock[] }[];
-}
-
-/**
- * Locks ahead for the deletion of the leading parent rows, and returns their number. An undefined row is not deleted. It
- * stops at a parent whose children refuse the deletion or may have children themselves.
- */
-export async function lockChildRows(
-  session: WriteSession,
-  changer: RowChanger,
-  rows: readonly (StoredRow | undefined)[],
-): Promise<number> {
-  const { locks, lockedSince } = session;
-  if (!locks.hasSharedLocks || lockedSince === undefined || locks.first.reader.prefetcher?.hasRanges !== true) return 0;
-  locks.advanceReadView(lockedSince);
-  const { ts } = locks.latest;
-  const reader = new LockingReader(locks, { mode: 'exclusive', isCheck: true, locksGaps: true });
-  const searches: ChildRowSearch[] = [];
-  let count = rows.length;
-  for (const key of changer.foreignKeys.children) {
-    const targets: ({ readonly range: KeyRange; handleOf(pair: KvPair): Handle } | undefined)[] = [];
-    for (const row of rows.slice(0, count)) {
-      const wanted = key.referenced.map((offset) => row?.values[offset] ?? null);
-      const path = wanted.includes(null)
-        ? undefined
-        : searchPath(session, { table: key.table, offsets: key.own, wanted });
-      if (path?.kind === 'record') return 0;
-      targets.push(path && { range: prefixRange(path.prefix), handleOf: path.handleOf });
-    }
-    const previews = (await reader.prefetchRanges(targets.flatMap((target) => target?.range ?? []))).values();
-    const child = changer.childChanger(key);
-    const cannotFail = isCascading(key.foreignKey.onDelete) && child.isWithoutChildren(session);
-    const found: ChildRowSearch['found'][number][] = [];
-    for (const target of targets) {
-      const preview = target === undefined ? { pairs: [], locks: [] } : previews.next().value;
-      if (preview === undefined || (preview.pairs.length > 0 && !cannotFail)) break;
-      found.push({ handles: target === undefined ? [] : preview.pairs.map(target.handleOf), locks: preview.locks });
-    }
-    count = found.length;
-    searches.push({ writer: child.writer, found });
-  }
-  const ownKeys = rows
-    .slice(0, count)
-    .flatMap((row) => (row === undefined ? [] : changer.writer.uniqueKeysToLock(session, row)));
-  if (!(await locks.lockAhead(ownKeys))) return count;
-  for (const { writer, found } of searches) {
-    const handles = found.slice(0, count).flatMap((children) => children.handles);
-    if (!(await lockStoredRows(session, writer, handles, true))) return count;
-  }
-  // Two foreign keys may use one index with prefixes of different lengths, so their ranges are locked separately.
-  for (const { found } of searches) {
-    const ranges = inKeyOrder(found.slice(0, count).flatMap((children) => children.locks));
-    if (!(await locks.lockRangesAhead(ranges, ts))) break;
-  }
-  return count;
+  await locks.lockAhead(rows.flatMap((row) => writer.uniqueKeysToLock(session, row)));
 }

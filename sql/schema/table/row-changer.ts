@@ -21,8 +21,9 @@ import { counterValueOfId } from '../../coordination/ids/sharded-ids.ts';
 import type { Catalog } from '../catalog/catalog.ts';
 import type { CatalogSnapshot } from '../catalog/catalog-snapshot.ts';
 import { partitionFunction } from '../partition/partition-function.ts';
+import { deleteInBatches, type LockedFamily } from './cascade-batches.ts';
 import { cascadedValue, fitsColumn } from './cascaded-values.ts';
-import { type ChildKey, ForeignKeys, rowIsReferencedError } from './foreign-keys.ts';
+import { type ChildKey, ForeignKeys, MAX_CASCADE_DEPTH, rowIsReferencedError } from './foreign-keys.ts';
 import { type JobWaiter, waitForPendingKey } from './pending-key.ts';
 import { implicitPrimaryKey } from './promoted-key.ts';
 import { checkNulls, RowTriggers } from './row-triggers.ts';
@@ -32,9 +33,6 @@ import { type NewRow, TableWriter } from './table-writer.ts';
 import { lockAndRead } from './unique-key-locks.ts';
 import { type ViewCondition, withViewChecks } from './view-check.ts';
 import type { WriteSession } from './write-session.ts';
-
-/** MySQL's limit on cascades. */
-const MAX_CASCADE_DEPTH = 15;
 
 export interface WrittenTable {
   readonly database: string;
@@ -61,6 +59,8 @@ interface CascadeStep {
   readonly depth: number;
   /** The change's position in the binlog, if it was reserved ahead of its cascades. */
   readonly order?: StatementOrder | undefined;
+  /** The row's children, if a batch has found and locked them. */
+  readonly family?: LockedFamily | undefined;
   /** A foreign key without an action refers to the row from a row that is being deleted. */
   restrictsItself?: boolean;
 }
@@ -359,6 +359,20 @@ export class RowChanger {
     return this.#removeOneByOne(session, rows, afterTriggers);
   }
 
+  /** Like `remove`, for a row that `deleteInBatches` has locked with its children. The table has no DELETE trigger. */
+  removeFamily(session: WriteSession, row: StoredRow, family: LockedFamily): Promise<void> {
+    const { table } = this;
+    return this.#remove(session, {
+      table,
+      row,
+      after: undefined,
+      foreignKey: undefined,
+      cause: undefined,
+      depth: 0,
+      family,
+    });
+  }
+
   async #removeOneByOne(session: WriteSession, rows: readonly StoredRow[], afterTriggers?: () => void): Promise<void> {
     const hasTriggers = this.triggers.has('DELETE');
     for (const row of rows) {
@@ -373,11 +387,13 @@ export class RowChanger {
   }
 
   async #remove(session: WriteSession, step: CascadeStep): Promise<void> {
-    await this.#cascadeToChildren(session, step);
+    const cascaded = this.#cascadeToChildren(session, step);
+    if (cascaded !== undefined) await cascaded;
     session.useReservedOrder(step.order);
-    const remove = async (): Promise<void> => this.#removeRows(session, [step.row]);
+    const remove = (): ValueOrPromise<void> => this.#removeRows(session, [step.row]);
     // MySQL 8.0 refuses to delete a row that restricts itself, so a replica must apply this like a cascaded change.
-    await (step.depth === 0 && step.restrictsItself === true ? session.recordCascade(remove) : remove());
+    const removed = step.depth === 0 && step.restrictsItself === true ? session.recordCascade(remove) : remove();
+    if (removed !== undefined) await removed;
     session.evaluation.checkInterrupted();
   }
 
@@ -387,10 +403,32 @@ export class RowChanger {
 
   /** Applies the referential actions. Children are written before their parent in the transaction. */
   #cascadeToChildren(session: WriteSession, step: CascadeStep): ValueOrPromise<void> {
-    if (!this.foreignKeys.isReferenced(session)) return;
-    return step.depth > 0
-      ? this.#runReferentialActions(session, step)
-      : session.recordCascade(() => this.#runReferentialActions(session, step));
+    const { family } = step;
+    if (!this.foreignKeys.isReferenced(session) || (family !== undefined && family.children === undefined)) return;
+    const run = (): Promise<void> =>
+      family === undefined ? this.#runReferentialActions(session, step) : this.#cascadeToFamily(session, step, family);
+    return step.depth > 0 ? run() : session.recordCascade(run);
+  }
+
+  /** Like `#runReferentialActions`, for a deleted row whose children are known and cannot refuse. */
+  async #cascadeToFamily(session: WriteSession, step: CascadeStep, { children = [] }: LockedFamily): Promise<void> {
+    for (let position = 0; position < children.length; position++) {
+      const found = children[position];
+      if (found === undefined) continue;
+      const key = this.foreignKeys.children[position]!;
+      const changer = this.#relatedChangers.of(key);
+      // An earlier cascade of the batch may have deleted a child, or set its key to NULL.
+      const remaining = found.filter(({ row }) => {
+        const current = changer.writer.currentRow(session, row);
+        if (current === undefined || isBeingDeleted(step, key.table, row)) return false;
+        return key.own.every((offset) => current.values[offset] !== null);
+      });
+      for (const child of remaining) {
+        await changer.#cascadeToChild(session, key, child.row, step, child);
+        const pause = session.pause();
+        if (pause !== undefined) await pause;
+      }
+    }
   }
 
   async #runReferentialActions(session: WriteSession, step: CascadeStep): Promise<void> {
@@ -413,15 +451,30 @@ export class RowChanger {
         await waitForPendingKey(homeOf(this.table), session, tables);
       }
       const changer = this.#relatedChangers.of(key);
-      for (const child of children) {
-        await changer.#cascadeToChild(session, key, child, step);
+      const cascade = async (at: number, family?: LockedFamily): Promise<void> => {
+        await changer.#cascadeToChild(session, key, children[at]!, step, family);
         await session.pause();
-      }
+      };
+      if (after === undefined && action === 'CASCADE' && !changer.isWithoutChildren(session)) {
+        const rowAt = (at: number): StoredRow | undefined => changer.writer.currentRow(session, children[at]!);
+        await deleteInBatches(session, changer, {
+          count: children.length,
+          depth: step.depth + 1,
+          rowAt,
+          remove: cascade,
+        });
+      } else for (let at = 0; at < children.length; at++) await cascade(at);
     }
   }
 
   /** Applies a parent's change (`cause`) to a row of this table. */
-  async #cascadeToChild(session: WriteSession, key: ChildKey, found: StoredRow, cause: CascadeStep): Promise<void> {
+  async #cascadeToChild(
+    session: WriteSession,
+    key: ChildKey,
+    found: StoredRow,
+    cause: CascadeStep,
+    family: LockedFamily | undefined,
+  ): Promise<void> {
     // The cascades of a sibling row may already have changed or deleted this row.
     const row = this.writer.currentRow(session, found);
     if (row === undefined) return;
@@ -433,7 +486,16 @@ export class RowChanger {
     const order = this.isWithoutChildren(session) ? undefined : session.reserveOrder();
     if (cause.after === undefined && isCascade) {
       session.countRows(statistics, this.table, -1);
-      return this.#remove(session, { table: this.table, row, after: undefined, foreignKey, cause, depth, order });
+      return this.#remove(session, {
+        table: this.table,
+        row,
+        after: undefined,
+        foreignKey,
+        cause,
+        depth,
+        order,
+        family,
+      });
     }
     if (isBeingUpdated(cause, this.table)) throw rowIsReferencedError(session, key);
     const after = row.values.slice();

@@ -3,7 +3,7 @@
  * binlog.
  */
 
-import type { Key, Ts } from '../../../base/index.ts';
+import type { Key, Ts, ValueOrPromise } from '../../../base/index.ts';
 import type { EvaluationContext, TableInfo, TimeZone } from '../../../engine/index.ts';
 import type { StatementOrder, Transaction } from '../../../tikv-lite/index.ts';
 import type { ChangeMetadata, SessionMetadata } from '../../statement/binlog-metadata.ts';
@@ -155,7 +155,7 @@ export class WriteSession {
   }
 
   /** Runs the foreign key actions of one row, and records for the binlog which changes they make. */
-  async recordCascade(runActions: () => Promise<void>): Promise<void> {
+  async recordCascade(runActions: () => ValueOrPromise<void>): Promise<void> {
     this.#cascadeWriteSequenceRange = { first: undefined, last: 0 };
     try {
       await runActions();

@@ -1,6 +1,6 @@
 /**
  * Tests that the number of store requests of a statement does not grow with its rows, and that batching leaves the same
- * rows, errors, warnings and locks as a single process, which handles one row at a time.
+ * rows, errors, warnings and locks as a single process.
  */
 
 import assert from 'node:assert/strict';
