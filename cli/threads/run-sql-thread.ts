@@ -78,8 +78,9 @@ async function openClients(
   const binlog =
     spec.serverUuid === undefined ? undefined : opened.add(new ThreadLog(link, env.timers, spec.serverUuid));
   await binlog?.refresh();
+  const gc = { ...GARBAGE_COLLECTION, isCollector: false };
   return {
-    storage: opened.add(openClusterStorage({ ...env, pd, stores, isOneProcess: true, gc: GARBAGE_COLLECTION })),
+    storage: opened.add(openClusterStorage({ ...env, pd, stores, isOneProcess: true, gc })),
     isShared: true,
     threads,
     cluster: { ...clusterViewOf(pd), compact: compactionOver(link, env) },

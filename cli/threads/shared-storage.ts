@@ -23,7 +23,7 @@ export async function openSharedStorage(
   await node.host.untilServing();
   const logBytes = MEMTABLES_IN_WRITE_LOG * memory.plan.writeBufferMb * MEGABYTE;
   const store = opened.add(new SharedStore(node, env.timers, logBytes));
-  const gc = { ...GARBAGE_COLLECTION, neededAfter: neededByLog };
+  const gc = { ...GARBAGE_COLLECTION, neededAfter: neededByLog, isCollector: true };
   const storage = opened.add(
     openClusterStorage({ ...env, pd, stores: NO_OTHER_STORES, ownStore: node.own, isOneProcess: true, gc }),
   );

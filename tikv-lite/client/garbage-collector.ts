@@ -47,6 +47,8 @@ export interface GcOptions extends Partial<Retention> {
   readonly intervalMs: number;
   /** Versions above it stay, however old they are, for a binlog or backup in this process; undefined: nothing is needed. */
   readonly neededAfter?: (() => Ts | undefined) | undefined;
+  /** Replaces the election among the threads of one process, where only one knows what the binlog needs. */
+  readonly isCollector?: boolean;
   /** In one process: the PD that gets the safe point before a round, so that the change feed refuses what is gone. */
   readonly localPd?: Pick<PdClient, 'advanceTxnSafePoint' | 'getGcState'> | undefined;
 }
@@ -252,7 +254,9 @@ export class GarbageCollector implements GarbageCollection {
   async #runRound(): Promise<void> {
     const wanted = await this.oldestRequiredTs();
     const state = await this.#authority?.pd.getGcState();
-    const isElected = state && this.#election?.isElected(state.txnSafePoint, wanted, this.#context.clock.monotonicMs());
+    const isElected =
+      this.#options?.isCollector ??
+      (state && this.#election?.isElected(state.txnSafePoint, wanted, this.#context.clock.monotonicMs()));
     if (isElected !== false && wanted > this.#context.garbage.safePoint) await this.collect(wanted);
     else await this.#callListeners();
   }

@@ -10,9 +10,11 @@
 import '../shifted-clock.ts';
 import { renameSync, writeFileSync } from 'node:fs';
 import Module from 'node:module';
+import { isMainThread } from 'node:worker_threads';
 import type { Ts } from '../../../base/index.ts';
 import type { ClusterStorageOptions } from '../../../tikv-lite/client/cluster-storage.ts';
 import type * as TikvLite from '../../../tikv-lite/index.ts';
+import { preloadInSqlThreads } from '../preload-in-threads.ts';
 
 type StorageExports = Pick<typeof TikvLite, 'GARBAGE_COLLECTION' | 'openStorage' | 'openClusterStorage'>;
 
@@ -27,6 +29,7 @@ const path = process.env['TEST_GC_FILE'];
 
 /** This listener is the first, so it runs before the one that deletes dropped tables. */
 function reportRounds<T extends TikvLite.Storage>(storage: T): T {
+  if (!isMainThread) return storage;
   let finishedMs = 0n;
   storage.garbage?.afterRound(async (safePoint) => {
     const safePointMs = safePoint >> LOGICAL_BITS;
@@ -54,7 +57,9 @@ function hurried(original: StorageExports): StorageExports {
   const openCluster = ({ gc, ...options }: ClusterStorageOptions): ReturnType<typeof TikvLite.openClusterStorage> =>
     original.openClusterStorage({
       ...options,
-      ...(gc && { gc: { ...gc, intervalMs: CLUSTER_INTERVAL_MS, neededAfter: firstDelay() } }),
+      ...(gc && {
+        gc: { ...gc, intervalMs: CLUSTER_INTERVAL_MS, ...(!options.isOneProcess && { neededAfter: firstDelay() }) },
+      }),
       safePointTimes: SAFE_POINT_TIMES,
     });
   const overrides: StorageExports = {
@@ -69,6 +74,7 @@ function hurried(original: StorageExports): StorageExports {
 }
 
 if (path !== undefined) {
+  preloadInSqlThreads(import.meta.url);
   const { require } = Module.prototype;
   let storageExports: StorageExports | undefined;
   Module.prototype.require = function (this: Module, id: string): unknown {

@@ -21,6 +21,18 @@ test('one process collects garbage, and another takes over when it has stopped',
   assert.ok((await stores.world.settle(second.storage.garbage.safePoint())) > closedAt);
 });
 
+test('a thread that is not the collector never takes over', async () => {
+  const stores = await Stores.open({ seed: 1, stores: 1 });
+  const gc = { intervalMs: 1000, lifeMs: 1000 };
+  const other = stores.client(stores.pd, { safePointTimes, gc: { ...gc, isCollector: false } });
+  await stores.world.run(20_000);
+  assert.equal(await stores.world.settle(other.storage.garbage.safePoint()), 0n);
+  stores.client(stores.pd, { safePointTimes, gc: { ...gc, isCollector: true } });
+  await stores.world.run(4000);
+  assert.ok((await stores.world.settle(other.storage.garbage.safePoint())) > 0n);
+  assert.equal(other.wire.calls.get('scanLocks'), undefined);
+});
+
 test('a round of garbage collection returns to a region that was unavailable', async () => {
   const stores = await Stores.open({ seed: 1, stores: 1 });
   const { storage, wire } = stores.client(stores.pd, { safePointTimes });
