@@ -263,6 +263,7 @@ export const SOAK = [
   script('chaos-nodes-partitions', 15, 'test:chaos --nodes --partitions --rounds 30', ALONE),
   script('chaos-nodes-disks', 15, 'test:chaos --nodes --disks --rounds 20', ALONE),
   script('chaos-nodes-large', 20, 'test:chaos --nodes --large --rounds 30', ALONE),
+  script('chaos-nodes-builds', 20, 'test:chaos --nodes --builds --rounds 20', ALONE),
   script('ageing-long', 25, 'test:ageing'),
   script('ageing-nodes', 40, 'test:ageing --nodes --periods 140', ALONE),
   timed('one-server-long', 15, 'test:one-server'),

@@ -41,7 +41,7 @@ const SETUP = [
   `SPLIT TABLE large.item BETWEEN (0) AND (${ROWS}) REGIONS 3`,
 ];
 
-async function withConnection<T>(uri: string, work: (connection: Connection) => Promise<T>): Promise<T> {
+export async function withConnection<T>(uri: string, work: (connection: Connection) => Promise<T>): Promise<T> {
   const connection = await createConnection({ uri });
   connection.on('error', () => undefined);
   try {
@@ -160,7 +160,7 @@ class LargeTransactionRounds {
 }
 
 /** Returns the URL of a new server with everything that the cluster has committed. */
-async function restoreFromLog(url: string, target: string, opened: ResourceStack): Promise<string> {
+export async function restoreFromLog(url: string, target: string, opened: ResourceStack): Promise<string> {
   await withConnection(url, async (connection) => {
     const beganAt = performance.now();
     for (let polls = 0; ; polls++) {

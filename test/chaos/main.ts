@@ -26,6 +26,7 @@ import { runCluster } from './cluster/main.ts';
 import { GlobalIndexes } from './global-indexes.ts';
 import { LargeTable, SMALL_CACHES } from './large-table.ts';
 import { runLargeTransactions } from './large-transactions.ts';
+import { runTableBuilds } from './table-builds.ts';
 import { Tolerance } from './tolerance.ts';
 import { createSchema, type Progress, runAlters, runClient } from './transfers.ts';
 
@@ -120,6 +121,7 @@ async function main(): Promise<number> {
 }
 
 if (argv.includes('--nodes') && argv.includes('--large')) process.exitCode = await runLargeTransactions(argv);
+else if (argv.includes('--nodes') && argv.includes('--builds')) process.exitCode = await runTableBuilds(argv);
 else
   process.exitCode =
     isOnTikv || argv.includes('--cluster') || argv.includes('--nodes') ? await runCluster(argv) : await main();
