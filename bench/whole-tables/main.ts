@@ -22,7 +22,7 @@ const STATEMENTS: Readonly<Record<string, string>> = {
   'CREATE TABLE … SELECT': 'CREATE TABLE built (PRIMARY KEY (sensor, minute)) SELECT * FROM reading',
   'the same in another order': 'CREATE TABLE by_time (PRIMARY KEY (minute, sensor)) SELECT * FROM reading',
   'ADD INDEX': 'ALTER TABLE built ADD INDEX (level)',
-  'MODIFY COLUMN': 'ALTER TABLE built MODIFY level BIGINT NOT NULL',
+  'MODIFY COLUMN': 'ALTER TABLE built MODIFY level DECIMAL(12, 2) NOT NULL',
   'PARTITION BY': 'ALTER TABLE built PARTITION BY HASH (minute) PARTITIONS 8',
   'REMOVE PARTITIONING': 'ALTER TABLE built REMOVE PARTITIONING',
 };
