@@ -1,12 +1,13 @@
 /**
  * Skip scans and loose index scans. The operator seeks the first key of each group, and has an ordinary scan read the
  * group's ranges. All conditions remain as filters and the plan above accepts additional matching rows, so the operator
- * scans the rest of the index if it has far more groups than the statistics say.
+ * scans the rest of the index if it has far more groups than the statistics say. Without statistics, it samples the sizes
+ * of the groups, and does so as soon as they turn out to be small.
  */
 
-import { type Key, type KeyRange, prefixNextKey } from '../../../base/index.ts';
+import { type Key, type KeyRange, prefixNextKey, prefixRange } from '../../../base/index.ts';
 import { type Batch, isPadded, skipKeyPart, sliceBatch, yieldOrInterrupt } from '../../../engine/index.ts';
-import { firstPair } from '../../metadata/range-scans.ts';
+import { firstPage, firstPair } from '../../metadata/range-scans.ts';
 import { hasUnsignedSuffix, type KeyPart, rangeKeyParts } from '../../planning/optimizer/access-path.ts';
 import type { PhysicalScan, SkipScanSpec } from '../../planning/plan/physical-plan.ts';
 import { countExaminedPairs } from './examined-rows.ts';
@@ -19,6 +20,11 @@ import { compileRanges, compileSkipScanRanges, keyPrefix } from './key-ranges.ts
 /** Skipping ends after this multiple of the estimated number of groups, but not before `MIN_PREFIX_BUDGET`. */
 const PREFIX_BUDGET_FACTOR = 4;
 const MIN_PREFIX_BUDGET = 64;
+/** If the groups are a guess, one in so many is measured. Scanning a smaller group is cheaper than skipping it. */
+const GROUPS_PER_SAMPLE = 16;
+const LARGE_GROUP_KEYS = 64;
+/** Skipping ends when the small groups among the samples outnumber the large ones by this many. */
+const MAX_SURPLUS_OF_SMALL_GROUPS = 2;
 
 interface CompiledSkipScan {
   readonly skipping: SkipScanSpec;
@@ -73,6 +79,8 @@ interface RangeRead {
 class SkipScan {
   readonly #compiled: CompiledSkipScan;
   readonly #context: ExecutionContext;
+  #groups = 0;
+  #surplusOfSmallGroups = 0;
 
   constructor(compiled: CompiledSkipScan, context: ExecutionContext) {
     this.#compiled = compiled;
@@ -81,24 +89,34 @@ class SkipScan {
 
   async *read(ranges: readonly KeyRange[], rangesOf: (group: Key) => readonly KeyRange[]): AsyncGenerator<Batch, void> {
     const { evaluation } = this.#context;
-    let groupsLeft = Math.max(
-      MIN_PREFIX_BUDGET,
-      this.#compiled.skipping.estimatedGroups * PREFIX_BUDGET_FACTOR * ranges.length,
-    );
+    const { estimatedGroups, isGuess = false } = this.#compiled.skipping;
+    const maxGroups = isGuess
+      ? Number.POSITIVE_INFINITY
+      : Math.max(MIN_PREFIX_BUDGET, estimatedGroups * PREFIX_BUDGET_FACTOR * ranges.length);
     for (const { start: first, end } of ranges) {
       for (let start: Key | undefined = first; start !== undefined && (end === undefined || start < end);) {
-        if (groupsLeft-- <= 0) {
+        if (this.#groups >= maxGroups || this.#surplusOfSmallGroups >= MAX_SURPLUS_OF_SMALL_GROUPS) {
           yield* this.#readRanges({ ranges: [{ start, end }], rows: 'all' });
           break;
         }
         await yieldOrInterrupt(evaluation);
         const group: Key | undefined = await this.#seekNextPrefix({ start, end });
         if (group === undefined) break;
+        if (this.#groups++ % GROUPS_PER_SAMPLE === 0 && isGuess) await this.#sampleSize(group);
         for (const read of this.#readsForPrefix(group, clampRanges(rangesOf(group), { start, end })))
           yield* this.#readRanges(read);
         start = prefixNextKey(group);
       }
     }
+  }
+
+  async #sampleSize(group: Key): Promise<void> {
+    const { reader, statement } = this.#context;
+    const pairs = await firstPage(reader.scan(prefixRange(group), { limit: LARGE_GROUP_KEYS }), LARGE_GROUP_KEYS);
+    countExaminedPairs(statement, pairs);
+    // Earlier large groups make up for only a few small ones.
+    const surplus = this.#surplusOfSmallGroups + (pairs.length < LARGE_GROUP_KEYS ? 1 : -1);
+    this.#surplusOfSmallGroups = Math.max(-MAX_SURPLUS_OF_SMALL_GROUPS, surplus);
   }
 
   /** Returns the prefix that the keys of the first group in the range share, or undefined if the range is empty. */

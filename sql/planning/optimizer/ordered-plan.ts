@@ -152,7 +152,7 @@ function orderedScan(source: DataSource, request: OrderRequest): OrderedPlan | u
   const reordersAll =
     share === undefined && source.lock === undefined && paddedOrderOf(source, plain, order)?.sorts === 'keys';
   if (reordersAll && (!isDirect || estimateRows(source) < plain.estimatedRows * MIN_REORDERED_SHARE)) return undefined;
-  const path = (share === undefined ? undefined : cheaperLooseIndexScan(source, plain, order, share)) ?? plain;
+  const path = cheaperLooseIndexScan(source, plain, order, share ?? 1) ?? plain;
   const isShort = share !== undefined && !isDirect && share * path.estimatedRows <= MAX_SHORT_SCAN_ROWS;
   const expectedRows = isShort ? Math.max(1, Math.ceil(share * estimateRows(source))) : undefined;
   return {
@@ -176,7 +176,7 @@ function cheaperLooseIndexScan(
   const { points, low, high } = plain.ranges;
   const part = low === undefined && high === undefined ? keyParts(table, plain.index)[points.length] : undefined;
   const nulls = part === undefined ? 0 : figures.column(part.offset).nullRows / Math.max(1, figures.rows);
-  return loose.cost * share < plain.cost * (share + nulls) ? loose : undefined;
+  return loose.cost * share < plain.cost * Math.min(1, share + nulls) ? loose : undefined;
 }
 
 /** Returns the order in terms of the projection's input, or undefined if it has a computed column. */

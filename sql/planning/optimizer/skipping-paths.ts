@@ -20,6 +20,10 @@ import { estimateRows } from './cardinality.ts';
 import { SEEK_COST, SKIP_SCAN_READ_COST, scannedRowCost } from './cost-units.ts';
 import { rowsInRanges } from './key-cardinality.ts';
 
+/** Without current statistics, a loose index scan assumes groups of this size in a table of at least so many rows. */
+const GUESSED_GROUP_ROWS = 600;
+const MIN_ROWS_FOR_GUESS = 2000;
+
 /** Returns the variants of a range path that skip. A statement that locks rows has none, because it locks ranges. */
 export function skipScanPaths(
   source: DataSource,
@@ -27,7 +31,8 @@ export function skipScanPaths(
   conjuncts: readonly Conjunct[],
 ): readonly AccessPath[] {
   const { lock, figures, table, groups } = source;
-  if (lock !== undefined || !figures.isCollected || path.cost <= 2 * SKIP_SCAN_READ_COST) return [];
+  const guessesGroups = figures.isOutgrown && figures.rows >= MIN_ROWS_FOR_GUESS;
+  if (lock !== undefined || !(figures.isCollected || guessesGroups) || path.cost <= 2 * SKIP_SCAN_READ_COST) return [];
   if (hasDynamicRanges(path) || path.listedKeys !== undefined || (path.index === undefined && !table.isCommonHandle))
     return [];
   if (rangeKeyParts(table, path.index).length === 0) return [];
@@ -36,8 +41,9 @@ export function skipScanPaths(
   const grouped = groups && groupedKeyPartCount(rangeKeyParts(table, path.index), groups);
   if (grouped !== undefined && grouped <= skipScanKeyParts(table, path.index).length) {
     const { min = false, max = false } = groups?.extremes ?? {};
-    found.push(skipScanPath(source, path, conjuncts, grouped, { min, max }));
+    found.push(skipScanPath(source, path, conjuncts, grouped, { min, max }, guessesGroups));
   }
+  if (!figures.isCollected) return found;
   for (let skipped = path.ranges.points.length + 1; skipped < parts.length && conjuncts.length > 0; skipped++) {
     if (!isRestricted(matchKeyRanges(parts.slice(skipped), conjuncts).ranges)) continue;
     found.push(skipScanPath(source, path, conjuncts, skipped, undefined));
@@ -68,6 +74,7 @@ function skipScanPath(
   conjuncts: readonly Conjunct[],
   skipped: number,
   loose: MinMaxSpec | undefined,
+  isGuess = false,
 ): AccessPath {
   const { figures } = source;
   const parts = skipScanKeyParts(source.table, path.index);
@@ -78,7 +85,9 @@ function skipScanPath(
   const listed =
     ((1 << outer.points.length) - 1) | (outer.condition === undefined ? 0 : pointKeyPartMask(outer.condition, true));
   const mostGroups = listed === (1 << skipped) - 1 ? outerRanges : Number.POSITIVE_INFINITY;
-  const estimatedGroups = Math.max(1, Math.min(mostGroups, figures.distinct(offsets.slice(0, skipped)) * share));
+  const distinct = figures.distinct(offsets.slice(0, skipped));
+  const groups = isGuess ? Math.min(distinct, figures.rows / GUESSED_GROUP_ROWS) : distinct;
+  const estimatedGroups = Math.max(1, Math.min(mostGroups, groups * share));
   const inRanges = share * rowsInRanges(source, offsets.slice(skipped), ranges);
   const reads = loose?.min === true ? 2 : 1;
   const perMatch = Math.max(1, inRanges / estimateRows(source));
@@ -90,7 +99,7 @@ function skipScanPath(
   return {
     ...path,
     ranges: outer,
-    skipping: { parts: skipped, ranges, loose, estimatedGroups },
+    skipping: { parts: skipped, ranges, loose, estimatedGroups, isGuess: groups < distinct },
     residual: source.conditions,
     estimatedRows,
     cost: seeking + estimatedRows * scannedRowCost(path.index, path.covering),

@@ -181,6 +181,8 @@ export interface SkipScanSpec {
   /** Set for a loose index scan, which needs only one matching row of each group, or those with these extremes. */
   readonly loose?: MinMaxSpec | undefined;
   readonly estimatedGroups: number;
+  /** The statistics do not show that the groups are large, so the operator has to find out. */
+  readonly isGuess?: boolean | undefined;
 }
 
 /** Which extreme values of a column are needed. */

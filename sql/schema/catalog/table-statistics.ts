@@ -21,6 +21,13 @@ interface RowCounters {
   newChanges: number;
 }
 
+/** Smaller tables are all in one size class, because their plans do not matter. */
+const MIN_CLASSIFIED_ROWS = 64;
+
+function sizeClassOf(rows: number): number {
+  return Math.floor(Math.log2(Math.max(MIN_CLASSIFIED_ROWS, rows)));
+}
+
 export class TableStatistics {
   readonly #tables = new Map<number, RowCounters>();
   readonly #changedTableIds = new Set<number>();
@@ -28,6 +35,8 @@ export class TableStatistics {
   onChange: (() => void) | undefined;
   /** If true, a table without an entry is new and therefore started empty. */
   knowsAll = true;
+  /** Changes when a table's row count passes a power of two, so that cached plans notice fast growth at once. */
+  sizeEpoch = 0;
 
   /** Returns the row count, or undefined if it is unknown. */
   rows(tableId: number): number | undefined {
@@ -61,6 +70,7 @@ export class TableStatistics {
   #addRowCounts(tableId: number, rows: number, changed: number): void {
     if (changed === 0) return;
     const count = this.#rowCountersOf(tableId);
+    if (rows !== 0 && sizeClassOf(count.rows) !== sizeClassOf(count.rows + rows)) this.sizeEpoch++;
     count.rows += rows;
     count.changed += changed;
     count.newRows += rows;

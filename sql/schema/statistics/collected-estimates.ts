@@ -3,7 +3,7 @@
 import { memoized } from '../../../base/index.ts';
 import type { Expression, FieldType, TableInfo } from '../../../engine/index.ts';
 import { type CollectedTable, distributionOf } from './collected-table.ts';
-import { DefaultEstimates } from './default-estimates.ts';
+import { DefaultEstimates, EQUAL_SELECTIVITY } from './default-estimates.ts';
 import { averageShare, type Distribution, type KeyRangeBound, selectivityOfKey, shareBetween } from './distribution.ts';
 import {
   type ColumnEstimates,
@@ -28,9 +28,27 @@ const HIGH_CARDINALITY_RATIO = 0.1;
 /** Columns count as correlated if they have this many times fewer combinations than independent columns would. */
 const COLUMN_CORRELATION_THRESHOLD = 3;
 
+/** Statistics are outgrown when their table has this many times the rows that they have seen. */
+const OUTGROWN_RATIO = 4;
+/** Fewer rows than this, such as the first ones of a new application, say nothing about a table that has outgrown them. */
+const MIN_REPRESENTATIVE_ROWS = 100;
+
+/** Returns the estimates for a table that now has `rows` rows. */
+export function estimatesFrom(
+  table: TableInfo,
+  collected: CollectedTable,
+  rows: number,
+  known: PlanTimeValues,
+): TableEstimates {
+  const estimates = new CollectedEstimates(table, collected, rows, known);
+  const isUseless = estimates.isOutgrown && collected.rows < MIN_REPRESENTATIVE_ROWS;
+  return isUseless ? new DefaultEstimates(rows, known) : estimates;
+}
+
 export class CollectedEstimates implements TableEstimates {
   readonly rows: number;
   readonly isCollected = true;
+  readonly isOutgrown: boolean;
   readonly #table: TableInfo;
   readonly #statistics: CollectedTable;
   readonly #planValues: PlanTimeValues;
@@ -41,6 +59,7 @@ export class CollectedEstimates implements TableEstimates {
     this.#statistics = collected;
     this.#planValues = known;
     this.rows = rows;
+    this.isOutgrown = rows > Math.max(MIN_REPRESENTATIVE_ROWS, OUTGROWN_RATIO * collected.rows);
   }
 
   column(offset: number): ColumnEstimates {
@@ -54,7 +73,12 @@ export class CollectedEstimates implements TableEstimates {
     const distribution = distributionOf(this.#statistics, this.#table, offset);
     if (distribution === undefined) return new DefaultEstimates(rows).column();
     const known = this.#cannotAffectPlan(offset) ? withoutEstimateTracking(this.#planValues) : this.#planValues;
-    return new CollectedColumnEstimates(type, distribution, this.#scaleDistinct(distribution.distinct), rows, known);
+    const sizes = {
+      distinct: this.#scaleDistinct(distribution.distinct),
+      rows,
+      seenShare: this.isOutgrown ? this.#statistics.rows / rows : 1,
+    };
+    return new CollectedColumnEstimates(type, distribution, sizes, known);
   }
 
   /**
@@ -170,15 +194,29 @@ const LAST_CHARACTER = '\u{10ffff}';
 const DEFAULT_HALF_OPEN_SELECTIVITY = 1 / 3;
 const DEFAULT_BETWEEN_SELECTIVITY = 0.1;
 
+interface ColumnSizes {
+  readonly distinct: number;
+  readonly rows: number;
+  /** The fraction of the rows for which the distribution is trusted. */
+  readonly seenShare: number;
+}
+
 class CollectedColumnEstimates implements ColumnEstimates {
   readonly distinct: number;
   readonly nullRows: number;
   readonly #type: FieldType;
   readonly #distribution: Distribution;
   readonly #rows: number;
+  readonly #seenShare: number;
   readonly #planValues: PlanTimeValues;
 
-  constructor(type: FieldType, distribution: Distribution, distinct: number, rows: number, known: PlanTimeValues) {
+  constructor(
+    type: FieldType,
+    distribution: Distribution,
+    { distinct, rows, seenShare }: ColumnSizes,
+    known: PlanTimeValues,
+  ) {
+    this.#seenShare = seenShare;
     this.#type = type;
     this.#distribution = distribution;
     this.#rows = rows;
@@ -192,7 +230,14 @@ class CollectedColumnEstimates implements ColumnEstimates {
     return this.#distribution.distinct / Math.max(1, this.distinct);
   }
 
+  /** A value that was frequent in a much smaller table need not be in the new rows, and a scan is the costlier mistake. */
   #rowsEqual(expression: Expression): number {
+    const rows = this.#rowsEqualByDistribution(expression);
+    if (this.#seenShare === 1) return rows;
+    return rows * this.#seenShare + Math.min(rows, this.#rows * EQUAL_SELECTIVITY) * (1 - this.#seenShare);
+  }
+
+  #rowsEqualByDistribution(expression: Expression): number {
     const value = this.#planValues.valueOf(expression);
     const distribution = this.#distribution;
     if (value === null) return 0;

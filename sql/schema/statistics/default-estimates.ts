@@ -11,7 +11,7 @@ import {
   type ValueBound,
 } from './table-estimates.ts';
 
-const EQUAL_SELECTIVITY = 0.05;
+export const EQUAL_SELECTIVITY = 0.05;
 const MAX_EQUAL_SELECTIVITY = 0.5;
 const HALF_OPEN_SELECTIVITY = 0.33;
 const BETWEEN_SELECTIVITY = 0.1;
@@ -24,6 +24,7 @@ const DISTINCT_FRACTION = 0.3;
 export class DefaultEstimates implements TableEstimates {
   readonly rows: number;
   readonly isCollected = false;
+  readonly isOutgrown = true;
   readonly #column: ColumnEstimates;
   readonly #planValues: PlanTimeValues;
 

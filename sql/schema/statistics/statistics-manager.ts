@@ -36,7 +36,7 @@ import { AnalyzeJobs } from './analyze-jobs.ts';
 import { BulkLoadDetector } from './bulk-loads.ts';
 import { collectTableStatistics } from './collect-table.ts';
 import { newStatisticsCache } from './collected-cache.ts';
-import { CollectedEstimates } from './collected-estimates.ts';
+import { estimatesFrom } from './collected-estimates.ts';
 import { type CollectedTable, decodeTableStatistics, encodeTableStatistics, keyTypeOf } from './collected-table.ts';
 import { RowCountPoller } from './count-poller.ts';
 import { DefaultEstimates } from './default-estimates.ts';
@@ -116,7 +116,7 @@ export class StatisticsManager {
   /** Undefined until `start`. */
   #isAutoAnalyzeEnabled: (() => boolean) | undefined;
   /** Changes whenever cached plans may have become outdated. */
-  epoch = 0;
+  #epoch = 0;
   #pendingWork: Promise<void> = Promise.resolve();
 
   private constructor(options: StatisticsManagerOptions) {
@@ -195,7 +195,7 @@ export class StatisticsManager {
       const isDoubtful = count?.rows === undefined || (count.open === true && !isShared);
       if (isDoubtful || isOutdated(count.rows ?? 0, count.changed)) this.#analyzeCandidates.add(table.id);
     }
-    this.epoch++;
+    this.#epoch++;
     this.#scheduleFirstRefresh();
   }
 
@@ -205,6 +205,10 @@ export class StatisticsManager {
   }
 
   /* ------------------------------------------------------------------ estimates */
+
+  get epoch(): number {
+    return this.#epoch + this.#options.catalog.statistics.sizeEpoch;
+  }
 
   stateOf(table: TableInfo): TableState {
     this.#poller?.noteUse(table.id);
@@ -225,7 +229,7 @@ export class StatisticsManager {
     const rows = this.#options.catalog.statistics.rows(table.id);
     const collected = this.collectedStatistics(table);
     if (collected === undefined) return new DefaultEstimates(rows ?? DEFAULT_ROW_COUNT, known);
-    return new CollectedEstimates(table, collected, rows ?? collected.rows, known);
+    return estimatesFrom(table, collected, rows ?? collected.rows, known);
   }
 
   /** Schedules a collection if an index is newer than the statistics. */
@@ -253,7 +257,7 @@ export class StatisticsManager {
     if (value instanceof Promise) {
       value.then((late) => {
         this.#cacheStatistics(table, late);
-        this.epoch++;
+        this.#epoch++;
       }, reportIfBug);
       return undefined;
     }
@@ -418,7 +422,7 @@ export class StatisticsManager {
     this.#noteStoredCount(count);
     this.#lastCollections.set(identity, count);
     this.#cache.set(identity, collected);
-    this.epoch++;
+    this.#epoch++;
   }
 
   /**
@@ -497,7 +501,7 @@ export class StatisticsManager {
     for await (const page of this.#poller.poll(storage.snapshot(await storage.currentTs())))
       for (const value of page) this.#loadRowCount(value);
     // The cached plans that are in use check their tables again, which also marks those for the next poll.
-    this.epoch++;
+    this.#epoch++;
   }
 
   #loadRowCount(stored: Uint8Array): void {
@@ -549,7 +553,7 @@ export class StatisticsManager {
       }
       return counts;
     });
-    this.epoch++;
+    this.#epoch++;
     for (const count of written) {
       this.#noteStoredCount(count);
       if (isOutdated(count.rows ?? 0, count.changed)) this.#analyzeCandidates.add(count.table);

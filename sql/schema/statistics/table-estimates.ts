@@ -13,6 +13,8 @@ export interface TableEstimates {
   readonly rows: number;
   /** False if nothing was collected yet, so that all estimates use fixed selectivities. */
   readonly isCollected: boolean;
+  /** The statistics have seen few of the present rows, or none. */
+  readonly isOutgrown: boolean;
 
   /** `offset` is the column's offset in the table, or −1 for the hidden row id, which is unique. */
   column(offset: number): ColumnEstimates;

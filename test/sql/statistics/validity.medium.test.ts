@@ -84,6 +84,7 @@ test('the planner finds a correct plan whatever the estimates are', async (t) =>
     layer.context.sharedPlanner.statistics.estimatesOf = (): TableEstimates => ({
       rows: next(),
       isCollected: true,
+      isOutgrown: false,
       column,
       distinct: next,
       rowsInKey: next,
