@@ -15,7 +15,12 @@ import { readEngines } from '../planning/plan/read-engines.ts';
 import type { ResultWriter } from '../protocol/mysql/session-port.ts';
 import type { PlanOffload } from '../session/state/plan-offload.ts';
 import type { RunningSession, StatementRun } from '../session/state/statement-run.ts';
-import type { ExecutablePlan, StatementOutcome, VectorSearchRequest } from '../statement/statement-context.ts';
+import type {
+  ExecutablePlan,
+  ReplicaReadRequest,
+  StatementOutcome,
+  VectorSearchRequest,
+} from '../statement/statement-context.ts';
 import type { ColumnarRouter } from './columnar-router.ts';
 import { isOutOfMemory } from './compute/pipeline/held-memory.ts';
 import { rowsOf, scansReplicaPerOuterRow } from './engine-choice.ts';
@@ -23,6 +28,11 @@ import { MAX_LAG_WAIT_MS, MIN_COLUMNAR_ROWS, MIN_VECTOR_SEARCH_ROWS } from './li
 import { searchReplicas } from './vector-search/remote-search.ts';
 
 type Outcome = ValueOrPromise<StatementOutcome> | undefined;
+
+interface ReplicaRead extends Pick<ReplicaReadRequest, 'ts' | 'reader'> {
+  readonly mayFallBack: boolean;
+  readonly onRowStore: ColumnarAndRowEngines['rows'];
+}
 
 export class ColumnarQueries implements PlanOffload {
   readonly #columnarRouter: ColumnarRouter;
@@ -56,41 +66,63 @@ export class ColumnarQueries implements PlanOffload {
     const execution = { plan, run, session, writer };
     return chain(run.transaction.consistentReader(), (reader) => {
       const ts = run.transaction.committedReadTs;
-      let route = this.#columnarRouter.route(plan.columnarTables);
-      let relay =
-        ts === undefined ? undefined : offloadedQueryFactory(execution, { columnsAt: ts, spread: route.spread });
-      if (route.spread !== undefined && allowsRowStore(run) && scansReplicaPerOuterRow(plan.physical)) {
-        return this.#executeOnRowStore(execution, 'a part of the query is computed for each row');
-      }
-      if (ts === undefined) return this.#executeOnRowStore(execution, 'the transaction has written or locks its reads');
-      if (relay === undefined)
-        return this.#executeOnRowStore(execution, 'the query depends on state in the SQL server');
-      const query = new ColumnarQuery(plan, {
-        start: async () => {
-          const limitMs = allowsRowStore(run) ? MAX_LAG_WAIT_MS : Number.POSITIVE_INFINITY;
-          const waitLimit = { limitMs, checkInterrupted: () => run.checkInterrupted() };
-          const { host, nodes } = await route.reach(ts, waitLimit);
-          return defined(relay, 'the plan can be sent')(host, reader, nodes);
-        },
-        failover: (error) => {
-          const other = route.failover?.(error);
-          if (other === undefined) return false;
-          route = other;
-          relay = offloadedQueryFactory(execution, { columnsAt: ts, spread: other.spread });
-          return true;
-        },
-        rows: (reason) => this.#executeOnRowStore(execution, reason),
-        outOfMemory: (hasReturnedRows) => {
-          const fallsBack = !hasReturnedRows && allowsRowStore(run);
-          this.#logOutOfMemory(plan.columnarTables, fallsBack);
-          return fallsBack;
-        },
-        begun: () => {
-          for (const warning of plan.physical.context.warnings) run.warn(warning);
-          this.queries++;
-        },
-      });
-      return { kind: 'rows', columns: plan.columns, source: query };
+      const onRowStore = (reason: string) => this.#executeOnRowStore(execution, reason);
+      const source =
+        ts === undefined
+          ? 'the transaction has written or locks its reads'
+          : this.#open(execution, { ts, reader, mayFallBack: allowsRowStore(run), onRowStore });
+      return typeof source === 'string' ? onRowStore(source) : { kind: 'rows', columns: plan.columns, source };
+    });
+  }
+
+  readReplicas(
+    { plan, ts, reader, onRowStore }: ReplicaReadRequest,
+    run: StatementRun,
+    session: RunningSession,
+  ): Operator | undefined {
+    if (!(plan instanceof SelectPlan)) return undefined;
+    const rows = async (): Promise<StatementOutcome> => ({
+      kind: 'rows',
+      columns: plan.columns,
+      source: await onRowStore(),
+    });
+    const source = this.#open({ plan, run, session }, { ts, reader, mayFallBack: true, onRowStore: rows });
+    return typeof source === 'string' ? undefined : source;
+  }
+
+  /** Returns the operator that runs the plan on the replicas, or the reason why it cannot run there. */
+  #open(execution: SelectExecution, { ts, reader, mayFallBack, onRowStore }: ReplicaRead): Operator | string {
+    const { plan, run, writer } = execution;
+    let route = this.#columnarRouter.route(plan.columnarTables);
+    if (route.spread !== undefined && mayFallBack && scansReplicaPerOuterRow(plan.physical))
+      return 'a part of the query is computed for each row';
+    let relay = offloadedQueryFactory(execution, { columnsAt: ts, spread: route.spread });
+    if (relay === undefined) return 'the query depends on state in the SQL server';
+    return new ColumnarQuery(plan, {
+      start: async () => {
+        const limitMs = mayFallBack ? MAX_LAG_WAIT_MS : Number.POSITIVE_INFINITY;
+        const waitLimit = { limitMs, checkInterrupted: () => run.checkInterrupted() };
+        const { host, nodes } = await route.reach(ts, waitLimit);
+        return defined(relay, 'the plan can be sent')(host, reader, nodes);
+      },
+      failover: (error) => {
+        const other = route.failover?.(error);
+        if (other === undefined) return false;
+        route = other;
+        relay = offloadedQueryFactory(execution, { columnsAt: ts, spread: other.spread });
+        return true;
+      },
+      rows: onRowStore,
+      outOfMemory: (hasReturnedRows) => {
+        const fallsBack = !hasReturnedRows && mayFallBack;
+        this.#logOutOfMemory(plan.columnarTables, fallsBack);
+        return fallsBack;
+      },
+      begun: () => {
+        // A write has reported the warnings of planning its query.
+        if (writer !== undefined) for (const warning of plan.physical.context.warnings) run.warn(warning);
+        this.queries++;
+      },
     });
   }
 
@@ -128,7 +160,7 @@ export class ColumnarQueries implements PlanOffload {
   }
 
   #executeOnRowStore(
-    { plan, run, session, writer }: SelectExecution,
+    { plan, run, session, writer }: Required<SelectExecution>,
     reason: string,
   ): ValueOrPromise<StatementOutcome> {
     if (!allowsRowStore(run)) throw sqlErrors.noColumnarAccess(reason);

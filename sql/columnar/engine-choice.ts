@@ -17,6 +17,7 @@ import {
   usesVectorIndex,
 } from '../planning/plan/physical-plan.ts';
 import { needsColumnarReplica } from '../schema/catalog/columnar-replicas.ts';
+import { historicalSnapshotOf } from '../schema/catalog/versions/past-schema.ts';
 
 export interface AvailableReplicas {
   isReady(tableId: number): boolean;
@@ -43,6 +44,34 @@ export function* chooseEngine({ plan, copies, tableRows, overColumns }: EngineCh
   const isCheaper =
     planAndSubqueries(columnar).some(hasColumnarScan) && queryCost(columnar, tableRows) < queryCost(plan, tableRows);
   return isCheaper ? { ...columnar, rowStorePlan: plan } : plan;
+}
+
+/**
+ * Chooses for the query of an INSERT, and returns its columnar plan if that is to be used. `prepare` plans it as a
+ * query of its own.
+ */
+export function* chooseSourceEngine(
+  onRowStore: PreparedPlan,
+  hasReplica: (table: TableInfo) => boolean,
+  prepare: () => Steps<PreparedQuery>,
+): Steps<PreparedQuery | undefined> {
+  const plans = planAndSubqueries(onRowStore);
+  const tables = flatMap(plans, tablesOf);
+  if (!tables.some(hasReplica) || tables.some((table) => historicalSnapshotOf(table) !== undefined)) return undefined;
+  if (plans.some((one) => usesVectorIndex(one) || usesFullTextSearch(one))) return undefined;
+  const query = yield* prepare();
+  if (query.context.locksRows || !planAndSubqueries(query).some(hasColumnarScan)) return undefined;
+  // Applications expect a copy to get its generated ids in the order of the source's key.
+  const isChosenByCost = query.rowStorePlan !== undefined;
+  return isChosenByCost && copiesRows(query.plan) ? undefined : query;
+}
+
+/** Returns whether the plan returns rows of tables in the order in which it reads them. */
+function copiesRows(plan: PhysicalPlan): boolean {
+  if (plan.kind === 'scan') return true;
+  if (plan.kind === 'apply') return copiesRows(plan.left);
+  const keepsRows = ['project', 'filter', 'limit', 'set-operation'].includes(plan.kind);
+  return keepsRows && physicalChildren(plan).some(copiesRows);
 }
 
 /** Returns false if the plan costs less than any query on columnar replicas does. */

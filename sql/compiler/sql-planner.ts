@@ -21,11 +21,18 @@ import {
   type Statement,
 } from '../../parser/index.ts';
 import type { ColumnarRouter } from '../columnar/columnar-router.ts';
-import { chooseEngine, declaresColumnar, mayGainFromReplicas, requireColumnarPlan } from '../columnar/engine-choice.ts';
+import {
+  chooseEngine,
+  chooseSourceEngine,
+  declaresColumnar,
+  mayGainFromReplicas,
+  requireColumnarPlan,
+} from '../columnar/engine-choice.ts';
 import { showCreateTable, showCreateView, showDatabaseWithPolicy } from '../execution/ddl/show-create.ts';
 import { hasUndecidedFormat, writeAndStoreVectorFormats } from '../execution/ddl/vector-formats.ts';
 import { isViewValid } from '../execution/ddl/view-references.ts';
 import { queryTextForExplain } from '../execution/ddl/view-text.ts';
+import { locksKnownRanges } from '../execution/dml/columnar-source.ts';
 import { DeletePlan } from '../execution/dml/delete.ts';
 import { metadataLockedWrite } from '../execution/dml/guarded-write.ts';
 import { InsertPlan } from '../execution/dml/insert.ts';
@@ -38,9 +45,16 @@ import { UpdatePlan } from '../execution/dml/update.ts';
 import { pointSelect } from '../execution/executor/point-select.ts';
 import { SelectPlan } from '../execution/executor/select-plan.ts';
 import { explainPlan } from '../execution/explain/explain.ts';
+import { capabilitiesOf } from '../metadata/storage-capabilities.ts';
 import { isTemporaryTable } from '../metadata/temporary-ids.ts';
 import type { PlanEnvironment } from '../planning/binder/bind-context.ts';
-import { type BoundInsert, bindInsert, bindLoad, type LoadOptions } from '../planning/binder/bind-insert.ts';
+import {
+  type BoundInsert,
+  bindInsert,
+  bindLoad,
+  type InsertEnvironment,
+  type LoadOptions,
+} from '../planning/binder/bind-insert.ts';
 import { type BoundWrite, bindDelete, bindUpdate } from '../planning/binder/bind-write.ts';
 import { lockedTables } from '../planning/binder/prelocked-tables.ts';
 import { type PreparedPlan, type PreparedQuery, prepareQuery } from '../planning/binder/prepare-query.ts';
@@ -88,11 +102,14 @@ function withReplanCheck(plan: ExecutablePlan, values: StatementPlanValues): Exe
   return plan;
 }
 
-/** Returns the query by which UPDATE or DELETE finds its rows, for EXPLAIN. */
-function* rowSourcePlanOfDml(statement: Statement, environment: PlanEnvironment): Steps<PreparedPlan | undefined> {
-  if (statement.kind === 'update') return (yield* bindUpdate(statement, environment)).plan;
-  if (statement.kind === 'insert') return (yield* bindInsert(statement, environment)).source;
-  return statement.kind === 'delete' ? (yield* bindDelete(statement, environment)).plan : undefined;
+/** Returns the query by which a write finds its rows, for EXPLAIN. */
+function* rowSourcePlansOfDml(
+  statement: Statement,
+  environment: PlanEnvironment,
+): Steps<Pick<BoundInsert, 'source' | 'columnarSource'>> {
+  if (statement.kind === 'insert') return yield* bindInsert(statement, environment);
+  if (statement.kind === 'update') return { source: (yield* bindUpdate(statement, environment)).plan };
+  return { source: statement.kind === 'delete' ? (yield* bindDelete(statement, environment)).plan : undefined };
 }
 
 export class SqlPlanner implements StatementPlanner {
@@ -166,7 +183,7 @@ export class SqlPlanner implements StatementPlanner {
     request: PlanRequest,
     catalog: CatalogSnapshot,
     values = this.statistics.createPlanValues(request),
-    more?: Pick<PlanEnvironment, 'mayReadPast' | 'checks' | 'hasColumns'>,
+    more?: Pick<InsertEnvironment, 'mayReadPast' | 'checks' | 'hasColumns' | 'planOnReplicas'>,
   ): PlanEnvironment {
     // Copying an object with this many fields is slow, so a statement's environment is built in one step.
     const environment = {
@@ -211,7 +228,8 @@ export class SqlPlanner implements StatementPlanner {
       newest: () => this.schema(),
       snapshot: context.environment.catalog,
       targets,
-      cacheable: context.cacheable,
+      // A plan on replicas is bound apart, and may rely on other literals than `literalUses` says.
+      cacheable: context.cacheable && ('targets' in bound || bound.columnarSource === undefined),
       literalUses: context.literalUses,
       needs: context.environment.needs,
       namedTables: context.namedTables,
@@ -295,7 +313,13 @@ export class SqlPlanner implements StatementPlanner {
       const checks = new Map<string, PlanCheck>();
       const mayReadPast = statement.kind === 'query' || statement.kind === 'explain';
       const hasColumns = statement.kind === 'query' ? this.#columnarTables(request) : undefined;
-      const environment = this.#planEnvironment(request, catalog, values, { mayReadPast, checks, hasColumns });
+      const planOnReplicas = this.#sourcePlanner(statement, request);
+      const environment = this.#planEnvironment(request, catalog, values, {
+        mayReadPast,
+        checks,
+        hasColumns,
+        planOnReplicas,
+      });
       const plan = yield* this.#planWithValues(values, statement, source, request, environment);
       if (plan === undefined) return undefined;
       const hintsCheck = ignoredHintsCheck(statement);
@@ -323,7 +347,7 @@ export class SqlPlanner implements StatementPlanner {
     switch (statement.kind) {
       case 'query': {
         const epoch = this.#columnar?.epoch;
-        const prepared = yield* this.#prepare(statement, environment, request);
+        const prepared = yield* this.#prepare(statement, environment);
         if (exceedsJoinSize(prepared.plan, environment)) environment.checks?.set('join size', refuseBigSelect);
         const isPoint = prepared.context.warnings.length === 0;
         const plan =
@@ -332,9 +356,13 @@ export class SqlPlanner implements StatementPlanner {
         return this.#mayUseColumnarReplica(prepared) ? this.#withReplicaReplanCheck(plan, epoch) : plan;
       }
       case 'insert': {
+        const epoch = this.#columnar?.epoch;
         const bound = yield* bindInsert(statement, environment);
         const plan = yield* InsertPlan.of(bound, this.#catalogOf(bound.table));
-        return this.#metadataLockedWritePlan(bound, plan, bound.source !== undefined);
+        const write = this.#metadataLockedWritePlan(bound, plan, bound.source !== undefined);
+        if (bound.source === undefined) return write;
+        const checked = withReplanCheck(write, values);
+        return this.#mayUseColumnarReplica(bound.source) ? this.#withReplicaReplanCheck(checked, epoch) : checked;
       }
       case 'update': {
         const bound = yield* bindUpdate(statement, environment);
@@ -352,11 +380,27 @@ export class SqlPlanner implements StatementPlanner {
       case 'explain': {
         if (statement.target.kind !== 'statement') return undefined;
         const explained = statement.target.statement;
-        return explainPlan(statement, yield* this.#tryPlan(explained, source, request, catalog), {
-          source: yield* rowSourcePlanOfDml(explained, { ...environment, needs: [] }),
-          sessionFormat: String(environment.variable('session', 'explain_format').value),
-          queryText: () => (explained.kind === 'query' ? queryTextForExplain(explained, environment) : undefined),
+        const target = yield* this.#tryPlan(explained, source, request, catalog);
+        const explain = (rowSource: PreparedPlan | undefined): ExecutablePlan =>
+          explainPlan(statement, target, {
+            source: rowSource,
+            sessionFormat: String(environment.variable('session', 'explain_format').value),
+            queryText: () => (explained.kind === 'query' ? queryTextForExplain(explained, environment) : undefined),
+          });
+        const { source: onRowStore, columnarSource } = yield* rowSourcePlansOfDml(explained, {
+          ...environment,
+          needs: [],
         });
+        if (onRowStore === undefined || columnarSource === undefined) return explain(onRowStore);
+        const [unlocked, canLock] = [
+          explain(columnarSource),
+          capabilitiesOf(this.catalog.storage).locksRanges && locksKnownRanges(onRowStore),
+        ];
+        const locked = canLock ? unlocked : explain(onRowStore);
+        return {
+          ...unlocked,
+          execute: (context) => (context.transaction.locksGaps ? locked : unlocked).execute(context),
+        };
       }
       default:
         if (!isSchemaChange(statement)) return undefined;
@@ -383,9 +427,25 @@ export class SqlPlanner implements StatementPlanner {
     return (table) => columns && table.oldFormat === undefined && this.#columnar?.isReady(table.id) === true;
   }
 
+  /** Returns `InsertEnvironment.planOnReplicas` for the statements that write the rows of a query. */
+  #sourcePlanner(statement: Statement, request: PlanRequest): InsertEnvironment['planOnReplicas'] {
+    const isCopy = statement.kind === 'insert' ? statement.source.kind === 'query' : statement.kind === 'create-table';
+    if (this.#columnar === undefined || !(isCopy || statement.kind === 'explain')) return undefined;
+    const hasColumns = this.#columnarTables(request);
+    const { rows } = readEnginesOf(request);
+    return (query, onRowStore, environment) =>
+      chooseSourceEngine(onRowStore, hasColumns, () => {
+        const own = { ...environment, hasColumns, needs: [] };
+        // A write may read tables without replicas, whatever engines the session has chosen.
+        return rows
+          ? this.#prepare(query, own)
+          : prepareQuery(query, { ...own, pushDown: undefined, isColumnar: hasColumns, readsOnlyColumns: true });
+      });
+  }
+
   /** Plans a query on the row store or on columnar replicas. Throws error 1815. */
-  *#prepare(query: QueryExpression, environment: PlanEnvironment, request: PlanRequest): Steps<PreparedQuery> {
-    const engines = readEnginesOf(request);
+  *#prepare(query: QueryExpression, environment: PlanEnvironment): Steps<PreparedQuery> {
+    const engines = readEnginesOf(environment);
     const copies = this.#columnar;
     const available = { isReady: (tableId: number) => copies?.isReady(tableId) === true };
     const overColumns = (): PlanEnvironment => ({
@@ -410,7 +470,7 @@ export class SqlPlanner implements StatementPlanner {
   }
 
   /** Returns whether the choice of engine could change when replicas are added or dropped. */
-  #mayUseColumnarReplica(prepared: PreparedQuery): boolean {
+  #mayUseColumnarReplica(prepared: PreparedPlan): boolean {
     if (declaresColumnar(prepared)) return true;
     const rows = (tableId: number): number => this.catalog.statistics.rows(tableId) ?? 0;
     return this.#columnar?.tracksReads === true && mayGainFromReplicas(prepared, rows);
@@ -613,6 +673,6 @@ export class SqlPlanner implements StatementPlanner {
   }
 }
 
-function readEnginesOf(request: PlanRequest): ReturnType<typeof readEngines> {
+function readEnginesOf(request: Pick<PlanRequest, 'variable'>): ReturnType<typeof readEngines> {
   return readEngines(request.variable('session', 'tidb_isolation_read_engines').value);
 }

@@ -10,6 +10,8 @@ export interface StorageCapabilities {
   readonly destroysBusyRanges: boolean;
   /** Garbage collection proceeds past the locks of a prepared XA transaction. */
   readonly collectsPastPrepared: boolean;
+  /** What `Transaction.ranges.areLocked` will say, for EXPLAIN, which has no transaction. */
+  readonly locksRanges: boolean;
   /** A bulk write can be ingested instead of being committed as a transaction. */
   readonly ingests: boolean;
   /** OPTIMIZE TABLE can make the stores compact a range. */
@@ -26,6 +28,7 @@ const SHOAL_CAPABILITIES: StorageCapabilities = {
   hasPdExtensions: true,
   destroysBusyRanges: true,
   collectsPastPrepared: true,
+  locksRanges: true,
   ingests: true,
   compactsOnRequest: true,
   reportsStoreTotals: false,
@@ -38,6 +41,7 @@ const TIKV_CAPABILITIES: StorageCapabilities = {
   hasPdExtensions: false,
   destroysBusyRanges: false,
   collectsPastPrepared: false,
+  locksRanges: false,
   ingests: false,
   compactsOnRequest: false,
   reportsStoreTotals: true,

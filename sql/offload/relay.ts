@@ -19,7 +19,8 @@ export interface SelectExecution {
   readonly plan: SelectPlan;
   readonly run: StatementRun;
   readonly session: RunningSession;
-  readonly writer: ResultWriter;
+  /** Absent if the rows are for a write. */
+  readonly writer?: ResultWriter;
 }
 
 /** Creates the offloaded query, once its reader is available. */
@@ -38,10 +39,10 @@ export function offloadedQueryFactory(
   if (query === undefined) return undefined;
   // Encoded packets cannot be sliced, so values are requested if sql_select_limit applies or rows already sent must be
   // skipped.
-  const rowFormat = run.selectLimit === undefined && run.sentRows === 0 ? writer.rowFormat : undefined;
+  const rowFormat = run.selectLimit === undefined && run.sentRows === 0 ? writer?.rowFormat : undefined;
   const statement = { run, session, deadlineMs: singleRowQueryDeadlineMs(plan, session) };
   const output = plan.columns.map((column) => column.type);
-  const isStrict = run.statementKind === 'update';
+  const isStrict = run.statementKind === 'update' || (writer === undefined && run.statementKind === 'insert');
   return packedQueryFactory(query, output, statement, { parameters: run.parameters, rowFormat, isStrict, ...columns });
 }
 

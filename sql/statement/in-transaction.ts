@@ -47,6 +47,7 @@ export function inTransaction(
     rejectIfUsedByOuterStatement: (table) => context.rejectIfUsedByOuterStatement(table),
     callFunction: (program, args) => context.callFunction(program, args),
     loadFile: (name) => context.loadFile(name),
+    readReplicas: (request) => context.readReplicas?.(request),
     fireTriggers: () => {
       throw new Error('triggers can run only in the session transaction');
     },

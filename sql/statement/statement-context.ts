@@ -137,6 +137,15 @@ export interface TriggeredRow {
   readonly after: Datum[] | undefined;
 }
 
+export interface ReplicaReadRequest {
+  readonly plan: ExecutablePlan;
+  readonly ts: Ts;
+  /** Reads the plan's other tables at `ts`. */
+  readonly reader: Reader;
+  /** Creates the operator that replaces the plan if the replicas fail before its first row. */
+  onRowStore(): Promise<Operator>;
+}
+
 export interface StatementContext {
   /** The wait state for the process list, in MySQL's wording, or undefined while the statement is working. */
   stage: string | undefined;
@@ -157,6 +166,8 @@ export interface StatementContext {
   variable(name: string): TypedValue;
   /** Searches a vector index in the columnar replicas. The result is undefined if the table has to be scanned instead. */
   searchVectors?(request: VectorSearchRequest): Promise<readonly Batch[] | undefined> | undefined;
+  /** Runs the query of a write on columnar replicas. Returns undefined if it cannot be sent to them. */
+  readReplicas?(request: ReplicaReadRequest): Operator | undefined;
   /** The binlog metadata for the statement's row changes, or undefined if the binlog is disabled. */
   readonly changeNotes: ChangeMetadata | undefined;
   /** Set if a replication channel runs the statement. */

@@ -1,7 +1,7 @@
 /** Executes INSERT and REPLACE, with rows from a VALUES list or from a query. */
 
 import { chain, isPromise, mapInSteps, type Steps, type ValueOrPromise } from '../../../base/index.ts';
-import { type Operator, SqlError, type SqlWarning, withIgnore } from '../../../engine/index.ts';
+import { LazyOperator, type Operator, SqlError, type SqlWarning, withIgnore } from '../../../engine/index.ts';
 import { TransactionError } from '../../../tikv-lite/index.ts';
 import type { BoundInsert, InsertItem } from '../../planning/binder/bind-insert.ts';
 import type { Catalog } from '../../schema/catalog/catalog.ts';
@@ -11,11 +11,18 @@ import type { StatementContext, StatementOutcome } from '../../statement/stateme
 import type { PlanUsage } from '../../statement/usage.ts';
 import { compilePlan } from '../executor/compile-plan.ts';
 import { type ExecutionContext, locksOf, type OperatorFactory, withEvaluation } from '../executor/execution-context.ts';
-import { compileInitPlans, type WriteContextFactory, writeOpener } from '../executor/initial-subqueries.ts';
+import {
+  type CompiledInitialSubquery,
+  compileInitPlans,
+  evaluateInitialSubqueries,
+  type WriteContextFactory,
+  writeOpener,
+} from '../executor/initial-subqueries.ts';
 import { planUsageOf } from '../executor/plan-usage.ts';
 import { RowSubqueries } from '../executor/row-subqueries.ts';
 import { callsStoredPrograms } from '../executor/select-plan.ts';
 import type { AssignedValue } from './assigned-value.ts';
+import { ColumnarSource } from './columnar-source.ts';
 import type { InsertRun } from './insert-run.ts';
 import type { ReturnedRows } from './returning.ts';
 import { type InsertRowSource, RowInserter } from './row-inserter.ts';
@@ -27,6 +34,22 @@ export interface InsertBatches {
   readonly ascendingKeys: MaxKeyTracker | undefined;
   /** Returns the session for the next rows, which is `current` until that has written enough. */
   sessionAfter(current: WriteSession): ValueOrPromise<WriteSession>;
+}
+
+/** With a plan on columnar replicas, the initial subqueries run only if the row store has to be read. */
+function compileSource(
+  { source, columnarSource }: BoundInsert,
+  initial: readonly CompiledInitialSubquery[],
+): OperatorFactory | undefined {
+  if (source === undefined) return undefined;
+  const onRowStore = compilePlan(source.plan);
+  if (columnarSource === undefined) return onRowStore;
+  const replicas = new ColumnarSource(columnarSource, source);
+  const output = source.plan.columns.map(({ type }) => type);
+  return (context) =>
+    new LazyOperator(output, () =>
+      replicas.open(context, () => evaluateInitialSubqueries(initial, context).then(() => onRowStore(context))),
+    );
 }
 
 export class InsertPlan {
@@ -59,9 +82,9 @@ export class InsertPlan {
     this.#catalog = catalog;
     this.#inserter = new RowInserter(bound, catalog, batches?.ascendingKeys);
     this.#batches = batches;
-    this.#createSourceOperator = bound.source === undefined ? undefined : compilePlan(bound.source.plan);
     this.#selectedValueAssignments = this.#compileAssignedValues(bound.sourceItems);
     const initial = compileInitPlans(bound.initial.initial);
+    this.#createSourceOperator = compileSource(bound, initial);
     this.#rowSubqueries = new RowSubqueries(initial);
     this.#insertsWhileReading = bound.source !== undefined && !readsTable(bound.source.plan, bound.table.id);
     this.#callsStoredPrograms = bound.source !== undefined && callsStoredPrograms(bound.source.plan);
@@ -72,7 +95,8 @@ export class InsertPlan {
     const hasTriggers = bound.context.environment.catalog.triggersOf(bound.table).length > 0;
     // See `openExecution`.
     const readsByKeyLocks = isPlain && !hasTriggers && initial.length + bound.table.foreignKeys.length === 0;
-    this.#openExecution = writeOpener(bound.initial.slotCount, initial, tableReads, undefined, readsByKeyLocks);
+    const early = bound.columnarSource === undefined ? initial : [];
+    this.#openExecution = writeOpener(bound.initial.slotCount, early, tableReads, undefined, readsByKeyLocks);
   }
 
   execute(statement: StatementContext, returned?: ReturnedRows): ValueOrPromise<StatementOutcome> {

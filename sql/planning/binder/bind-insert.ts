@@ -17,6 +17,7 @@ import { findNamed } from '../../schema/find-named.ts';
 import { columnAt } from '../plan/expressions.ts';
 import type { LogicalPlan } from '../plan/logical-plan.ts';
 import { oneRow, type PendingApply } from '../plan/plan-builders.ts';
+import { hasSideEffects } from '../plan/plan-walk.ts';
 import { type BindContext, type PlanEnvironment, privilegeTargetOf } from './bind-context.ts';
 import { type DefaultAndValuesResolver, ExpressionBinder } from './bind-expression.ts';
 import { bareLiteralTypes } from './bind-literal.ts';
@@ -26,7 +27,7 @@ import { newBlock } from './block.ts';
 import { columnDefault } from './column-default.ts';
 import { type InsertTarget, insertTarget, requireBaseTablePrivileges, type WriteTarget } from './insert-target.ts';
 import { inferTypeFromColumn } from './parameter-types.ts';
-import { newBindContext, type PreparedPlan, planLogical } from './prepare-query.ts';
+import { newBindContext, type PreparedPlan, type PreparedQuery, planLogical } from './prepare-query.ts';
 import { asRowSubquery } from './row-subquery.ts';
 import { displayName, FromScope, type ScopeColumn } from './scope.ts';
 import { readsTable } from './subquery-effects.ts';
@@ -70,6 +71,8 @@ export interface BoundInsert extends WriteTarget, Pick<InsertTarget, 'viewChecks
   readonly rows: readonly (readonly InsertItem[])[];
   /** The query of INSERT … SELECT. Its output columns correspond to `offsets`. */
   readonly source: PreparedPlan | undefined;
+  /** The plan of the same query on columnar replicas. It contains all of the statement's initial subqueries. */
+  readonly columnarSource?: PreparedQuery | undefined;
   /** The output columns of `source`, or the fields of a loaded file. */
   readonly sourceItems: readonly InsertItem[];
   /** The assignments of LOAD DATA … SET, evaluated on the row built from the fields. */
@@ -83,7 +86,19 @@ export interface BoundInsert extends WriteTarget, Pick<InsertTarget, 'viewChecks
   readonly context: BindContext;
 }
 
-export function* bindInsert(node: ast.Insert, environment: PlanEnvironment): Steps<BoundInsert> {
+/** The planner gives this environment to INSERT, and to the CREATE TABLE … SELECT that binds one. */
+export interface InsertEnvironment extends PlanEnvironment {
+  /** Plans the query on columnar replicas. Returns undefined if its plan `onRowStore` is to be used. */
+  readonly planOnReplicas?:
+    | ((
+        query: ast.QueryExpression,
+        onRowStore: PreparedPlan,
+        environment: PlanEnvironment,
+      ) => Steps<PreparedQuery | undefined>)
+    | undefined;
+}
+
+export function* bindInsert(node: ast.Insert, environment: InsertEnvironment): Steps<BoundInsert> {
   const context = newBindContext(environment);
   context.isWrite = true;
   context.write = node;
@@ -100,6 +115,7 @@ export function* bindInsert(node: ast.Insert, environment: PlanEnvironment): Ste
   requireWritePrivileges(context, named, hasColumnList(node) ? offsets : []);
   if (target.below !== undefined && !node.ignore) checkViewDefaults(environment, target, offsets);
   let logical: LogicalPlan | undefined;
+  let query: ast.QueryExpression | undefined;
   let sourceItems: readonly Expression[] = [];
   let read = FromScope.empty;
   if (source.kind === 'query') {
@@ -118,6 +134,8 @@ export function* bindInsert(node: ast.Insert, environment: PlanEnvironment): Ste
       .slice(0, offsets.length)
       .map(({ column, origin }, index) => ({ ...columnAt(column, index), isStored: origin !== undefined }));
     logical = bound.plan;
+    // Replicas report errors as a statement without IGNORE does, and side effects only at their end.
+    if (!node.ignore && !hasSideEffects(logical)) query = own;
   }
   const write = {
     operation: 'INSERT',
@@ -151,8 +169,11 @@ export function* bindInsert(node: ast.Insert, environment: PlanEnvironment): Ste
     replace: node.replace,
     changed: onDuplicate.map(({ offset }) => offset),
   });
+  if (context.initialSubqueries.length > earlierSubqueries) query = undefined;
   // Planning comes last, because it includes the subqueries of the assignments.
   const planned = yield* planLogical(logical ?? oneRow, context);
+  const columnarSource =
+    query && environment.planOnReplicas && (yield* environment.planOnReplicas(query, planned, environment));
   return {
     database,
     table,
@@ -162,6 +183,7 @@ export function* bindInsert(node: ast.Insert, environment: PlanEnvironment): Ste
     namesColumns: isEmpty || hasColumnList(node),
     ...ownRows,
     source: logical === undefined ? undefined : planned,
+    columnarSource,
     sourceItems,
     sets: [],
     onDuplicate,

@@ -63,6 +63,10 @@ class RoutedReader implements Reader {
     return this.#routeFor(range.start).scan(range, options);
   }
 
+  hasWritesIn(range: KeyRange): boolean {
+    return this.#routeFor(range.start).hasWritesIn?.(range) !== false;
+  }
+
   select(request: DagSelect): DagStream | undefined {
     return this.#routeFor(request.ranges[0]?.start).select?.(request);
   }

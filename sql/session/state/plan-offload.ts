@@ -4,9 +4,14 @@
  */
 
 import type { ValueOrPromise } from '../../../base/index.ts';
-import type { Batch } from '../../../engine/index.ts';
+import type { Batch, Operator } from '../../../engine/index.ts';
 import type { ResultWriter } from '../../protocol/mysql/session-port.ts';
-import type { ExecutablePlan, StatementOutcome, VectorSearchRequest } from '../../statement/statement-context.ts';
+import type {
+  ExecutablePlan,
+  ReplicaReadRequest,
+  StatementOutcome,
+  VectorSearchRequest,
+} from '../../statement/statement-context.ts';
 import type { RunningSession, StatementRun } from './statement-run.ts';
 
 export interface PlanOffload {
@@ -20,6 +25,8 @@ export interface PlanOffload {
     session: RunningSession,
     writer: ResultWriter,
   ): ValueOrPromise<StatementOutcome> | undefined;
+  /** See `StatementContext`. */
+  readReplicas?(request: ReplicaReadRequest, run: StatementRun, session: RunningSession): Operator | undefined;
   /** See `StatementContext`. */
   searchVectors?(
     request: VectorSearchRequest,

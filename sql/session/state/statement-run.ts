@@ -9,6 +9,7 @@ import {
   type Collation,
   type Datum,
   type EvaluationContext,
+  type Operator,
   sqlErrors,
   type TableInfo,
   type TypedValue,
@@ -24,6 +25,7 @@ import type { StatementAccess } from '../../statement/statement-access.ts';
 import type {
   AutoIncrementSettings,
   ExplicitSessionLocks,
+  ReplicaReadRequest,
   StatementContext,
   StatementKind,
   StatementTransaction,
@@ -147,6 +149,10 @@ export class StatementRun extends StatementEvaluation implements StatementContex
 
   searchVectors(request: VectorSearchRequest): Promise<readonly Batch[] | undefined> | undefined {
     return this.#session.server.offload?.searchVectors?.(request, this, this.#session);
+  }
+
+  readReplicas(request: ReplicaReadRequest): Operator | undefined {
+    return this.#session.server.offload?.readReplicas?.(request, this, this.#session);
   }
 
   get replicatedStep(): ReplicatedStep | undefined {
