@@ -36,12 +36,16 @@ const SERVER_FILES = new Map([
   // Only db.listen(), db.mysql2 and db.import() use the MySQL protocol.
   [join(root, 'sql', 'protocol', 'mysql', 'connection.ts'), 'Connection'],
   [join(root, 'sql', 'protocol', 'mysql', 'transport.ts'), 'Transport'],
+  [join(root, 'importer', 'library.ts'), 'importForLibrary'],
   [join(root, 'sql', 'session', 'dispatch', 'binlog-dump.ts'), 'dumpLog registerReplica'],
   [join(root, 'sql', 'columnar', 'columnar-replicas.ts'), 'ColumnarReplicas'],
   [join(root, 'sql', 'columnar', 'columnar-queries.ts'), 'ColumnarQueries'],
   [join(root, 'sql', 'offload', 'offload.ts'), 'QueryOffloader'],
   [join(root, 'sql', 'columnar', 'columnar-router.ts'), 'ColumnarRouter'],
   [join(root, 'sql', 'columnar', 'nodes', 'columnar-nodes.ts'), 'ColumnarNodes'],
+  // Only plans on columnar replicas reach these.
+  [join(root, 'sql', 'execution', 'dml', 'columnar-source.ts'), 'ColumnarSource locksKnownRanges'],
+  [join(root, 'sql', 'planning', 'optimizer', 'rules', 'columnar-join-order.ts'), 'orderColumnarJoins'],
   // The library has no backup service, which `requireBackups` reports first.
   [join(root, 'sql', 'session', 'commands', 'backup.ts'), 'runBackup showBackups'],
   // A replication channel reaches these only once it is connected.
