@@ -37,7 +37,8 @@ function hasSmallBudget(): boolean {
       return undefined;
     }
   };
-  const setting = flagOf('--memory-budget-mb') ?? process.env['SHOAL_LIMITS_MEMORY_BUDGET_MB'] ?? inFile(flagOf('--config'));
+  const setting =
+    flagOf('--memory-budget-mb') ?? process.env['SHOAL_LIMITS_MEMORY_BUDGET_MB'] ?? inFile(flagOf('--config'));
   const defaultMb = (0.8 * Math.min(process.constrainedMemory() || Infinity, totalmem())) / 2 ** 20;
   return (Number(setting) || defaultMb) <= SMALL_BUDGET_MB;
 }
