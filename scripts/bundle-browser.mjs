@@ -27,6 +27,7 @@ const ABSENT_MODULES = new Map([
   ['classic-level', 'A data directory'],
   ['hyparquet-writer', 'Parquet'],
   ['../../execution/files/parquet/index.ts', 'Parquet'],
+  ['../importer/library.ts', 'db.import()'],
   ['selfsigned', 'TLS'],
 ]);
 
