@@ -33,6 +33,8 @@ export const nextGlobalIdKey: Key = stringKey('NextGlobalID');
 export const schemaVersionKey: Key = stringKey('SchemaVersionKey');
 /** Every change of the accounts writes a new value here. */
 export const accountsVersionKey = 'mshoal:accounts-version' as Key;
+/** Lists the records that the last change of the accounts wrote or deleted. */
+export const lastAccountsChangeKey = 'mshoal:accounts-change' as Key;
 /** A counter of the changes that `leased-settings.ts` has announced. */
 export const settingsVersionKey = 'mshoal:settings-version' as Key;
 /** The MySQL version that the database announces. */

@@ -33,6 +33,7 @@ import { encodeCounter, encodeRecord, parseCounter } from '../metadata/json-reco
 import {
   discardedRanges,
   endedJobs,
+  lastAccountsChangeKey,
   oldestVersionKey,
   parseSchemaKey,
   recycleBin,
@@ -82,6 +83,7 @@ const OMITTED_METADATA = [
   unfinishedTableCopiesRange,
   tableRowCountsRange,
   tableStatisticsRange,
+  prefixRange(lastAccountsChangeKey),
   ...WORK_RECORDS.map((name) => prefixRange(keyOf(`mshoal:${name}:`))),
 ];
 

@@ -9,7 +9,6 @@ import {
   compareStrings,
   groupBy,
   type Key,
-  keyOf,
   LruCache,
   NO_TS,
   reportIfBug,
@@ -18,7 +17,7 @@ import {
 } from '../../../base/index.ts';
 import type { Storage } from '../../../tikv-lite/index.ts';
 import type { SettingsSync } from '../../coordination/settings/settings-sync.ts';
-import { accountsVersionKey } from '../../metadata/meta-keys.ts';
+import { accountsVersionKey, lastAccountsChangeKey } from '../../metadata/meta-keys.ts';
 import { commitMetadata, type TransactionWriter } from '../../metadata/metadata-transaction.ts';
 import { pagesOf } from '../../metadata/range-scans.ts';
 import {
@@ -142,8 +141,6 @@ export interface RoleGrant {
   readonly adminOption: boolean;
 }
 
-/** The key of the `LastChange`. */
-const LAST_CHANGE_KEY = keyOf('mshoal:accounts-change');
 /** After a change of more records than this, other gateways reload all accounts. */
 const MAX_LISTED_KEYS = 256;
 /** The number of earlier states of the accounts that are cached for reads of the past. */
@@ -286,9 +283,9 @@ export class AccountStore {
 
   async #load(ts: Ts): Promise<void> {
     const reader = this.#storage.snapshot(ts);
-    const header = await reader.batchGet([LAST_CHANGE_KEY, accountsVersionKey]);
+    const header = await reader.batchGet([lastAccountsChangeKey, accountsVersionKey]);
     const version = versionText(header.get(accountsVersionKey));
-    const listed = header.get(LAST_CHANGE_KEY);
+    const listed = header.get(lastAccountsChangeKey);
     const change = listed && (JSON.parse(Buffer.from(listed).toString()) as LastChange);
     if (this.#readTs !== NO_TS && change?.to === version && change.from === this.#version) {
       const values = await reader.batchGet(change.keys);
@@ -433,7 +430,7 @@ export class AccountStore {
       if (records.length > 0) transaction.put(accountsVersionKey, Buffer.from(to, 'latin1'));
       const change: LastChange = { from, to, keys: records.map(({ key }) => key) };
       if (records.length > 0 && records.length <= MAX_LISTED_KEYS)
-        transaction.put(LAST_CHANGE_KEY, Buffer.from(JSON.stringify(change)));
+        transaction.put(lastAccountsChangeKey, Buffer.from(JSON.stringify(change)));
       await edited.writeLog?.(transaction);
       return { edited, records, change };
     });
