@@ -22,6 +22,8 @@ const TABLES_RAMP: Ramp = [7, LEVEL_0_STOP_TABLES];
 const TIMES_TARGET_RAMP: Ramp = [1.5, LEVEL_0_STOP_TABLES / LEVEL_0_TARGET_TABLES];
 /** The lowest rate applies well before 64 MB, at which the store stops all writes. */
 const PENDING_BYTES_RAMP: Ramp = [32 * MEGABYTE, 52 * MEGABYTE];
+/** A smaller write buffer means a small memory budget, so the ramp shrinks with it, to a quarter at most. */
+const FULL_RAMP_BUFFER_BYTES = 20 * MEGABYTE;
 
 const MAX_BYTES_PER_SECOND = 128 * MEGABYTE;
 const MIN_BYTES_PER_SECOND = MEGABYTE / 4;
@@ -48,10 +50,11 @@ export function compactionDebt(levels: readonly LevelSize[], writeBufferBytes: n
   // LevelDB leaves a few tables in level 0 however large they are.
   const upperBytes = Math.min(bytes, files * writeBufferBytes) + levels[1]!.bytes + levels[2]!.bytes;
   const targetBytes = LEVEL_0_TARGET_TABLES * writeBufferBytes + LEVELS_1_AND_2_TARGET_BYTES;
+  const rampShare = Math.min(1, Math.max(1 / 4, writeBufferBytes / FULL_RAMP_BUFFER_BYTES));
   return Math.max(
     debtOn(TABLES_RAMP, files),
     debtOn(TIMES_TARGET_RAMP, upperBytes / targetBytes),
-    debtOn(PENDING_BYTES_RAMP, pendingBytes),
+    debtOn(PENDING_BYTES_RAMP, pendingBytes / rampShare),
   );
 }
 

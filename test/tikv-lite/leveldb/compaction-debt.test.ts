@@ -28,6 +28,14 @@ test('moving level 0 into level 1 pays no debt, and a lagging flush adds some', 
   assert.equal(debtOf(0, [0, 0, 0], 42), 0.5);
 });
 
+test('with the write buffer of the smallest budget, fewer writes may wait for a flush', () => {
+  const levels = [0, 0, 0].map(() => ({ files: 0, bytes: 0 }));
+  assert.deepEqual(
+    [12, 21].map((pendingMb) => compactionDebt(levels, 8 * MEGABYTE, pendingMb * MEGABYTE)),
+    [0, 1],
+  );
+});
+
 test('a flush can lag for half a minute at the lowest rate before the store stops all writes', () => {
   const lowestRate = writeRateAt(1)!;
   assert.equal(debtOf(0, [0, 0, 0], (MAX_ENGINE_PENDING_BYTES - 30 * lowestRate) / MEGABYTE), 1);
