@@ -29,6 +29,8 @@ import { SlotTracker } from './session/replication/slot-tracker.ts';
 import type { ServerContext } from './session/state/server-context.ts';
 import type { StreamDecoder } from './statement/source-stream.ts';
 
+const STATISTICS_TOPIC = 'statistics';
+
 export interface SqlOptions extends SingleServerOptions, GatewayOptions {
   readonly onEventFailure?: EventFailureListener | undefined;
   /** Creates the decoder for a connection to a replication source. Without it, this server cannot be a replica. */
@@ -91,8 +93,13 @@ export async function openSql(given: SqlOptions): Promise<SqlLayer> {
   await deployment.recoverIds();
   catalog.cluster = regions;
   const placement = new PlacementSync(env, catalog, regions);
-  const statistics = await StatisticsManager.open({ env, catalog });
-  const { helpers } = options;
+  const { helpers, threads } = options;
+  const statistics = await StatisticsManager.open({
+    env,
+    catalog,
+    announce: threads && ((count) => threads.askAll(STATISTICS_TOPIC, count)),
+  });
+  threads?.answer(STATISTICS_TOPIC, statistics.adopt.bind(statistics));
   const tableRows = (tableId: number): number => catalog.statistics.rows(tableId) ?? 0;
   const offload = helpers && new QueryOffloader(env, helpers, tableRows);
   const replicas =

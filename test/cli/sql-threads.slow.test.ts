@@ -5,7 +5,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { type Connection, createConnection } from 'mysql2/promise';
+import { type Connection, createConnection, type RowDataPacket } from 'mysql2/promise';
 import { canMoveSockets } from '../../base/index.ts';
 import { type ServerProcess, startServer } from '../support/server-process.ts';
 import { eventually } from '../upgrade/followers.ts';
@@ -91,6 +91,18 @@ describe('SQL threads', { skip: !canMoveSockets() && 'this Node.js cannot move s
     await c.query('REVOKE SELECT ON d.t FROM u');
     await assert.rejects(user.query('SELECT * FROM d.t'), { errno: 1142 });
     await user.end();
+  });
+
+  test('every thread plans with the statistics of ANALYZE TABLE at once', async () => {
+    await clients[0]!.query('CREATE TABLE s (a INT, KEY (a))');
+    for (const rows of [3, 6]) {
+      await clients[0]!.query('INSERT INTO s VALUES (1), (2), (3)');
+      await clients[1]!.query('ANALYZE TABLE s');
+      for (const client of clients) {
+        const [plan] = await client.query<RowDataPacket[]>('EXPLAIN FORMAT = TRADITIONAL SELECT * FROM s');
+        assert.equal(Number(plan[0]!['rows']), rows);
+      }
+    }
   });
 
   test('reads send no message, and a transaction sends one for each locking statement and one for its commit', async () => {

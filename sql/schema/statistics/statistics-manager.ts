@@ -69,6 +69,8 @@ export const AUTO_ANALYZE_SAMPLE_ROWS = 10_000;
 export interface StatisticsManagerOptions {
   readonly env: Env;
   readonly catalog: Catalog;
+  /** Passes the count of newly stored statistics to `adopt` on the other threads of this server. */
+  readonly announce?: ((count: TableRowCount) => Promise<unknown>) | undefined;
 }
 
 type LastAnalyzeResult = Pick<TableRowCount, 'collected' | 'summary'>;
@@ -422,6 +424,17 @@ export class StatisticsManager {
     this.#noteStoredCount(count);
     this.#lastCollections.set(identity, count);
     this.#cache.set(identity, collected);
+    this.#epoch++;
+    await this.#options.announce?.(count);
+  }
+
+  /** Switches to statistics that another thread has just stored. */
+  adopt(count: TableRowCount): void {
+    this.#noteStoredCount(count);
+    this.#options.catalog.statistics.forget(count.table);
+    this.#options.catalog.statistics.load(count.table, count.rows, count.changed);
+    this.#lastCollections.set(count.identity, count);
+    this.#cache.delete(count.identity);
     this.#epoch++;
   }
 
