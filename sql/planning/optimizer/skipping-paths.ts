@@ -41,7 +41,9 @@ export function skipScanPaths(
   const grouped = groups && groupedKeyPartCount(rangeKeyParts(table, path.index), groups);
   if (grouped !== undefined && grouped <= skipScanKeyParts(table, path.index).length) {
     const { min = false, max = false } = groups?.extremes ?? {};
-    found.push(skipScanPath(source, path, conjuncts, grouped, { min, max }, guessesGroups));
+    // The parts of a whole key have a group for each row.
+    const isWholeKey = grouped > parts.length || (grouped === parts.length && path.index?.unique !== false);
+    found.push(skipScanPath(source, path, conjuncts, grouped, { min, max }, guessesGroups && !isWholeKey));
   }
   if (!figures.isCollected) return found;
   for (let skipped = path.ranges.points.length + 1; skipped < parts.length && conjuncts.length > 0; skipped++) {
