@@ -44,7 +44,10 @@ function collectGarbage(): void {
     collect = runInNewContext('gc') as NodeJS.GCFunction;
     setFlagsFromString('--no-expose-gc');
   }
+  // Otherwise a background thread frees the dead buffers, which can take seconds on a busy machine.
+  setFlagsFromString('--no-concurrent-array-buffer-sweeping');
   collect();
+  setFlagsFromString('--concurrent-array-buffer-sweeping');
 }
 
 /** On Linux, the boot id and the PID namespace distinguish machines and containers that share a host name. */
