@@ -13,6 +13,9 @@ import type { Level, TableSpan } from './version.ts';
 const MAX_READ_BYTES = 256 << 10;
 /** Larger reads go to the thread pool, which also lets other sessions run during a long scan. */
 const MAX_SYNCHRONOUS_BYTES = 48 << 10;
+/** A scan for so many pairs fills its page, so it begins with a large read. */
+const FULL_PAGE_PAIRS = 4096;
+const FULL_PAGE_READ_BLOCKS = 32;
 
 export class LevelCursor extends Cursor {
   readonly #level: Level;
@@ -31,7 +34,7 @@ export class LevelCursor extends Cursor {
   #endEntry = 0;
   #entryIndex = 0;
   #readAhead: StoredBlocks | undefined;
-  #readAheadBlocks = 1;
+  #readAheadBlocks = this.request.limit >= FULL_PAGE_PAIRS ? FULL_PAGE_READ_BLOCKS : 1;
 
   constructor(request: ScanRequest, age: number, { level, first, last }: TableSpan, latency: ReadLatency) {
     super(request, age);
