@@ -9,7 +9,7 @@ for (const [feature, definition] of [
   ['a global index', '(id INT, v TEXT, KEY (id) GLOBAL) PARTITION BY HASH (id) PARTITIONS 2'],
   ['a vector column', '(id INT, v VECTOR)'],
 ]) {
-  test(`only uncompressed backups that contain ${feature} use backup format version 4, and they can be restored`, async () => {
+  test(`uncompressed backups have one format, with or without ${feature}, and can be restored`, async () => {
     const disk = new MemoryDisk();
     await using source = await openBackedServer(disk, '11111111-2222-4333-8444-555555555555');
     await run(
@@ -22,7 +22,7 @@ for (const [feature, definition] of [
     for (const scope of ['TABLE d.plain', 'TABLE d.t', 'DATABASE d', 'DATABASE *'])
       await run(source, `BACKUP ${scope} TO '/backup' COMPRESSION_LEVEL = 0`);
     const formats = (await manifestsIn(new DirectoryTarget(disk, '/backup'))).map(({ format }) => format);
-    assert.deepEqual(formats, [1, 3, 4, 4, 4]);
+    assert.deepEqual(formats, [7, 7, 7, 7, 7]);
     await using restored = await openBackedServer(disk, '99999999-2222-4333-8444-555555555555');
     await run(restored, "RESTORE DATABASE * FROM '/backup'");
     for (const sql of ['SHOW CREATE TABLE d.t', 'SELECT * FROM d.t WHERE id = 1'])

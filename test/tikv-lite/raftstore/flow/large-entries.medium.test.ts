@@ -3,10 +3,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Key } from '../../../../base/index.ts';
+import { DATA_FAMILY } from '../../../../tikv-lite/mvcc/keys.ts';
 import { MAX_ENTRY_BYTES } from '../../../../tikv-lite/raftstore/limits.ts';
 import { Cluster, FIRST_REGION } from '../cluster.ts';
 
-const KEY = 'rlarge' as Key;
+const KEY = `${DATA_FAMILY}large` as Key;
 const VALUE = Buffer.alloc(MAX_ENTRY_BYTES + 1, 'v');
 
 function untilEverywhere(cluster: Cluster, value: Buffer): Promise<void> {
