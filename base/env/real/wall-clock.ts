@@ -10,7 +10,8 @@ export function wallClock(nowMs: () => number, monotonicMs: () => number, knownO
     const wall = nowMs();
     const monotonic = monotonicMs();
     const precise = originMs + monotonic;
-    if (precise >= wall && precise < wall + 1) return Math.floor(precise * 1000);
+    // The system clock may have ticked between the two readings, which is no adjustment.
+    if (precise >= wall && (precise < wall + 1 || precise < nowMs() + 1)) return Math.floor(precise * 1000);
     originMs = wall - monotonic;
     return wall * 1000;
   };

@@ -18,3 +18,13 @@ test('the time of day follows the system clock when it is set', () => {
   monotonicMs = 10;
   assert.equal(nowMicros(), 1_699_996_400_010_000);
 });
+
+test('the time does not go back if the system clock ticks between two readings', () => {
+  let trueMs = 0;
+  const read = (): number => (trueMs += 0.375);
+  const nowMicros = wallClock(() => Math.floor(read()), read, 0);
+  for (let count = 0; count < 20; count++) {
+    const beforeMs = trueMs;
+    assert.ok(nowMicros() >= beforeMs * 1000);
+  }
+});
