@@ -118,9 +118,11 @@ test('SQL and the metrics show how the memory budget is divided among the compon
   await connection.end();
   for (const part of ['heap', 'range_cache', 'other']) assert.ok(used.includes(part), part);
   const metrics = await (await fetch(`http://127.0.0.1:${server.statusPort}/metrics`)).text();
-  const limits = [...metrics.matchAll(/^shoal_memory_limit_bytes\{.*\} (\d+)$/gm)].map(([, bytes]) => Number(bytes));
+  // The data in transit has a limit, but nothing is set aside for it.
+  const setAside = /^shoal_memory_limit_bytes\{(?!.*transfers).*\} (\d+)$/gm;
+  const limits = [...metrics.matchAll(setAside)].map(([, bytes]) => Number(bytes));
   const budget = Number(/^shoal_memory_budget_bytes (\d+)$/m.exec(metrics)?.[1]);
-  assert.equal(limits.length, parts.length);
+  assert.equal(limits.length, parts.length - 1);
   assert.equal(Math.ceil((100 * limits.reduce((sum, bytes) => sum + bytes)) / budget), 100);
 });
 
