@@ -53,6 +53,7 @@ export function* chooseEngine({ plan, copies, tableRows, overColumns }: EngineCh
 export function* chooseSourceEngine(
   onRowStore: PreparedPlan,
   hasReplica: (table: TableInfo) => boolean,
+  target: { readonly dependsOnOrder: boolean },
   prepare: () => Steps<PreparedQuery>,
 ): Steps<PreparedQuery | undefined> {
   const plans = planAndSubqueries(onRowStore);
@@ -61,9 +62,9 @@ export function* chooseSourceEngine(
   if (plans.some((one) => usesVectorIndex(one) || usesFullTextSearch(one))) return undefined;
   const query = yield* prepare();
   if (query.context.locksRows || !planAndSubqueries(query).some(hasColumnarScan)) return undefined;
-  // Applications expect a copy to get its generated ids in the order of the source's key.
+  // Applications expect a copy to be written in the order of the source's key. Replicas return recent changes last.
   const isChosenByCost = query.rowStorePlan !== undefined;
-  return isChosenByCost && copiesRows(query.plan) ? undefined : query;
+  return (isChosenByCost || target.dependsOnOrder) && copiesRows(query.plan) ? undefined : query;
 }
 
 /** Returns whether the plan returns rows of tables in the order in which it reads them. */

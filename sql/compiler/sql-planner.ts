@@ -433,8 +433,8 @@ export class SqlPlanner implements StatementPlanner {
     if (this.#columnar === undefined || !(isCopy || statement.kind === 'explain')) return undefined;
     const hasColumns = this.#columnarTables(request);
     const { rows } = readEnginesOf(request);
-    return (query, onRowStore, environment) =>
-      chooseSourceEngine(onRowStore, hasColumns, () => {
+    return (query, onRowStore, environment, target) =>
+      chooseSourceEngine(onRowStore, hasColumns, target, () => {
         const own = { ...environment, hasColumns, needs: [] };
         // A write may read tables without replicas, whatever engines the session has chosen.
         return rows

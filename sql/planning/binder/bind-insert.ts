@@ -94,6 +94,7 @@ export interface InsertEnvironment extends PlanEnvironment {
         query: ast.QueryExpression,
         onRowStore: PreparedPlan,
         environment: PlanEnvironment,
+        target: { readonly dependsOnOrder: boolean },
       ) => Steps<PreparedQuery | undefined>)
     | undefined;
 }
@@ -173,7 +174,15 @@ export function* bindInsert(node: ast.Insert, environment: InsertEnvironment): S
   // Planning comes last, because it includes the subqueries of the assignments.
   const planned = yield* planLogical(logical ?? oneRow, context);
   const columnarSource =
-    query && environment.planOnReplicas && (yield* environment.planOnReplicas(query, planned, environment));
+    query &&
+    environment.planOnReplicas &&
+    (yield* environment.planOnReplicas(query, planned, environment, {
+      dependsOnOrder:
+        node.replace ||
+        onDuplicate.length > 0 ||
+        table.columns.some(({ autoIncrement }) => autoIncrement) ||
+        environment.catalog.triggersOf(table).length > 0,
+    }));
   return {
     database,
     table,

@@ -146,6 +146,23 @@ test('a prepared statement uses its parameters on the replicas', async () => {
   }
 });
 
+test('a copy whose order matters reads the row store, even if the session asks for replicas', async () => {
+  const copy = 'SELECT id FROM sale WHERE id < 50';
+  await run(
+    'CREATE TABLE plain (id INT PRIMARY KEY)',
+    'CREATE TABLE numbered (n INT AUTO_INCREMENT PRIMARY KEY, id INT)',
+    'CREATE TABLE watched (id INT PRIMARY KEY)',
+    "CREATE TRIGGER seen AFTER INSERT ON watched FOR EACH ROW SET @seen = CONCAT_WS(',', @seen, NEW.id)",
+    "SET tidb_isolation_read_engines = 'tiflash'",
+  );
+  const reads = [];
+  for (const write of ['INSERT plain', 'REPLACE plain', 'INSERT numbered (id)', 'INSERT watched'])
+    reads.push(await readsReplicas(`${write} ${copy}`));
+  reads.push(await readsReplicas(`INSERT plain ${copy} ON DUPLICATE KEY UPDATE id = plain.id`));
+  await run('SET tidb_isolation_read_engines = DEFAULT');
+  assert.deepEqual(reads, [true, false, false, false, false]);
+});
+
 test('the row store takes over if the replicas are unavailable', async () => {
   await run('DELETE FROM total');
   const unavailable = async (): Promise<never> => {
