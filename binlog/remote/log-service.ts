@@ -1,6 +1,6 @@
 /** The gRPC service (`binlogpb.BinaryLog`) through which a binlog node serves the gateways of its cluster. */
 
-import type { Ts } from '../../base/index.ts';
+import { type Resolvers, type Ts, withResolvers } from '../../base/index.ts';
 import { binlogpb, type GrpcServer, type MessageStream, RpcError } from '../../base/rpc/index.ts';
 import { GtidSet, SqlError } from '../../engine/index.ts';
 import type { BinaryLog, DumpRequest, LogStatus, ShowBinlogEventsRow } from '../../sql/index.ts';
@@ -124,16 +124,17 @@ class FlowControl<Message> {
   readonly #stream: MessageStream<never, Message>;
   readonly #refusal: () => RpcError | undefined;
   readonly #endListeners: (() => void)[] = [];
-  #resume: (() => void) | undefined;
+  /** Several senders can wait at once, because a batch may be sent in the background. */
+  #drained: Resolvers<void> | undefined;
   isGone = false;
 
   constructor(stream: MessageStream<never, Message>, refusal: () => RpcError | undefined) {
     this.#refusal = refusal;
     this.#stream = stream;
-    stream.onDrain(() => this.#resume?.());
+    stream.onDrain(() => this.#resume());
     stream.onClose(() => {
       this.isGone = true;
-      this.#resume?.();
+      this.#resume();
       for (const ended of this.#endListeners) ended();
     });
   }
@@ -148,9 +149,13 @@ class FlowControl<Message> {
     const refusal = this.#refusal();
     if (refusal !== undefined) this.#stream.cancel(refusal);
     if (refusal !== undefined || this.#stream.send(message) || this.isGone) return undefined;
-    return new Promise((resolve) => {
-      this.#resume = resolve;
-    });
+    this.#drained ??= withResolvers();
+    return this.#drained.promise;
+  }
+
+  #resume(): void {
+    this.#drained?.resolve();
+    this.#drained = undefined;
   }
 }
 
