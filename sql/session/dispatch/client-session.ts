@@ -209,6 +209,11 @@ export class ClientSession implements ReusableSession {
     return charsets.client === undefined ? sql : toUtf8(sql, charsets.client, sqlMode);
   }
 
+  #endCommand(error?: SqlError): void {
+    this.#dispatcher.unbound = [];
+    this.session.process.end(error);
+  }
+
   /** Runs one command of the protocol. A failure becomes a SqlError and is added to the diagnostics area. */
   #runClientCommand<T>(
     command: ProcessCommand,
@@ -217,7 +222,6 @@ export class ClientSession implements ReusableSession {
   ): ValueOrPromise<T> {
     const { process } = this.session;
     process.begin(command, text);
-    this.#dispatcher.unbound = [];
     this.#dispatcher.begin();
     let done: ValueOrPromise<T>;
     try {
@@ -227,12 +231,12 @@ export class ClientSession implements ReusableSession {
       return this.#failCommand(error);
     }
     if (!isPromise(done)) {
-      process.end();
+      this.#endCommand();
       return done;
     }
     return done.then(
       (value) => {
-        process.end();
+        this.#endCommand();
         return value;
       },
       (error: unknown) => this.#failCommand(error),
@@ -241,7 +245,7 @@ export class ClientSession implements ReusableSession {
 
   #failCommand(error: unknown): never {
     const sqlError = recordFailure(this.session.state, error, this.session.planner.schema());
-    this.session.process.end(sqlError instanceof SqlError ? sqlError : undefined);
+    this.#endCommand(sqlError instanceof SqlError ? sqlError : undefined);
     throw sqlError;
   }
 }

@@ -337,6 +337,9 @@ export class SessionProcess implements Process {
     if (error !== undefined && this.connectionId !== INTERNAL_CONNECTION_ID) this.#countError(error);
     this.#command = 'Sleep';
     this.#sqlText = undefined;
+    // These refer to the request, which an idle session must not keep.
+    this.currentText = undefined;
+    this.currentPart = undefined;
     this.summary = undefined;
     this.sinceMs = endedMs;
   }
