@@ -20,7 +20,7 @@ const SMALL_BUDGET_MB = 1024;
  * By default, glibc keeps hundreds of megabytes of the large buffers that were freed. With these settings it returns them,
  * at the price of page faults for wide rows.
  */
-const FRUGAL_ALLOCATOR = { MALLOC_MMAP_THRESHOLD_: '98304', MALLOC_TRIM_THRESHOLD_: '1048576' };
+const FRUGAL_ALLOCATOR = { MALLOC_MMAP_THRESHOLD_: '32768', MALLOC_TRIM_THRESHOLD_: '1048576', MALLOC_ARENA_MAX: '2' };
 
 /** The configuration is parsed much later, so this only looks for the budget in the flags, the variable and the file. */
 function hasSmallBudget(): boolean {

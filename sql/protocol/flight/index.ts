@@ -10,7 +10,7 @@ import type { HttpProxies } from '../mysql/client-origin.ts';
 import type { SessionFactory } from '../mysql/session-port.ts';
 import { ClientSockets } from './client-sockets.ts';
 import { FlightService } from './flight-service.ts';
-import { IDLE_CHECK_MS, MAX_MESSAGE_SHARE } from './limits.ts';
+import { IDLE_CHECK_MS, maxMessageBytesOf } from './limits.ts';
 import { Logins } from './logins.ts';
 
 export interface FlightOptions {
@@ -39,7 +39,7 @@ export async function openFlightServer(env: Env, options: FlightOptions, opened:
   opened
     .add(new PeriodicTask({ timers: env.timers, intervalMs: IDLE_CHECK_MS, round: () => logins.closeIdle() }))
     .start();
-  const maxMessageBytes = transfers && Math.floor(transfers.limitBytes * MAX_MESSAGE_SHARE);
+  const maxMessageBytes = transfers && maxMessageBytesOf(transfers.limitBytes);
   const server = opened.add(new GrpcServer({ security: certificate, maxMessageBytes }));
   server.onConnection((socket) => sockets.add(socket));
   server.add(flight.FlightServiceDefinition, new FlightService({ arrow, logins, version, transfers }).handlers);

@@ -8,8 +8,10 @@ export const BATCH_TEXT_BYTES = 512 * 1024;
 export const MAX_UNREAD_RESULT_BATCHES = 8;
 export const MAX_UNREAD_RESULT_BYTES = 128 * 1024;
 
-/** The largest message from a client, as a share of the memory for transfers. A larger one ends its call. */
-export const MAX_MESSAGE_SHARE = 1 / 4;
+/** Returns the size of the largest message from a client, given the memory for transfers. A larger one ends its call. */
+export function maxMessageBytesOf(transferBytes: number): number {
+  return Math.max(32 * 1024 * 1024, Math.floor(transferBytes / 4));
+}
 
 /** The maximum number of logins. Beyond it, the least recently used one must log in again. */
 export const MAX_LOGINS = 10_000;
