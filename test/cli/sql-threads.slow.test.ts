@@ -121,6 +121,43 @@ describe('SQL threads', { skip: !canMoveSockets() && 'this Node.js cannot move s
     assert.ok(messages < 2.4 * 200, `${messages} messages`);
   });
 
+  test('failed logins and the resource limits of an account count on all threads', async () => {
+    await clients[0]!.query(`
+      CREATE USER guessed IDENTIFIED BY 'right' FAILED_LOGIN_ATTEMPTS 3 PASSWORD_LOCK_TIME 1;
+      CREATE USER few WITH MAX_USER_CONNECTIONS 2;
+      CREATE USER hourly WITH MAX_QUERIES_PER_HOUR 3`);
+    const opened: Connection[] = [];
+    const errorOf = async (user: string, password = ''): Promise<number | undefined> => {
+      const uri = Object.assign(new URL(server.url), { username: user, password }).href;
+      try {
+        opened.push(await connect({ uri }));
+        await opened.at(-1)!.query('DO 1');
+        return undefined;
+      } catch (error) {
+        // This moves the next attempt to another thread.
+        opened.push(await connect());
+        return (error as { errno: number }).errno;
+      }
+    };
+    const errors = [];
+    for (const password of ['a', 'b', 'c', 'right']) errors.push(await errorOf('guessed', password));
+    for (const user of ['few', 'few', 'few', 'hourly', 'hourly', 'hourly', 'hourly']) errors.push(await errorOf(user));
+    await Promise.all(opened.map((connection) => connection.end()));
+    assert.deepEqual(errors, [
+      1045,
+      1045,
+      3955,
+      3955,
+      undefined,
+      undefined,
+      1226,
+      undefined,
+      undefined,
+      undefined,
+      1226,
+    ]);
+  });
+
   test('locks, deadlocks, GET_LOCK, XA, KILL and the process list span the threads', async () => {
     const [a, b, c] = clients as [Connection, Connection, Connection];
     await a.query('BEGIN; UPDATE t SET v = 1 WHERE id = 1');

@@ -4,7 +4,7 @@
  */
 
 import { type Clock, LruCache } from '../../../base/index.ts';
-import { sqlErrors } from '../../../engine/index.ts';
+import { SqlError, sqlErrors } from '../../../engine/index.ts';
 import { UNBOUNDED_LOCK_TIME } from './account-options.ts';
 import { type Account, accountName } from './account-store.ts';
 
@@ -35,7 +35,22 @@ interface HourlyUsage {
   readonly used: { [Name in HourlyLimit]?: number };
 }
 
+/** What the counters need to know of an account. */
+type CountedAccount = Pick<Account, 'user' | 'host'> & {
+  readonly [Name in 'policy' | 'unlocking' | 'limits']?: Account[Name] | undefined;
+};
+
+/** A login attempt or a use of an hourly resource, as one SQL thread reports it to the others. */
+export type AccountEvent = { readonly account: CountedAccount } & (
+  | { readonly isRight: boolean }
+  | { readonly used: HourlyLimit }
+);
+
+export type FailedLogins = ReadonlyMap<string, LoginFailures>;
+
 export class AccountUsage {
+  /** Is called with each event that counts, except for those of `replay`. */
+  onEvent: ((event: AccountEvent) => void) | undefined;
   readonly #clock: Clock;
   readonly #loginFailures = new LruCache<string, LoginFailures>(MAX_TRACKED_ACCOUNTS);
   readonly #hourlyUsage = new LruCache<string, HourlyUsage>(MAX_TRACKED_ACCOUNTS);
@@ -45,7 +60,7 @@ export class AccountUsage {
   }
 
   /** Returns for how many more days failed logins block the account, which is 0 if they do not. */
-  blockedDays({ user, host, policy, unlocking }: Account): number {
+  blockedDays({ user, host, policy, unlocking }: CountedAccount): number {
     const { failedAttempts = 0, lockDays = 0 } = policy ?? {};
     if (failedAttempts === 0 || lockDays === 0) return 0;
     const known = this.#loginFailures.get(accountName(user, host));
@@ -60,7 +75,7 @@ export class AccountUsage {
   }
 
   /** Records a login attempt. Throws 3955 if this or earlier failures have blocked the account. */
-  recordLoginAttempt(account: Account, isRight: boolean): void {
+  recordLoginAttempt(account: CountedAccount, isRight: boolean, report = this.onEvent): void {
     const { user, host, policy, unlocking } = account;
     const { failedAttempts = 0, lockDays = 0 } = policy ?? {};
     if (failedAttempts === 0 || lockDays === 0) return;
@@ -71,6 +86,7 @@ export class AccountUsage {
     };
     const remaining = this.blockedDays(account);
     if (remaining > 0) throw blocked(remaining);
+    report?.({ account: { user, host, policy, unlocking }, isRight });
     if (isRight) {
       this.#loginFailures.delete(name);
       return;
@@ -84,7 +100,7 @@ export class AccountUsage {
   }
 
   /** Counts one use of an hourly resource. Throws 1226 if the limit for this hour is reached. */
-  chargeHourlyLimit({ user, host, limits }: Account, what: HourlyLimit): void {
+  chargeHourlyLimit({ user, host, limits }: CountedAccount, what: HourlyLimit, report = this.onEvent): void {
     const limit = limits?.[what] ?? 0;
     if (limit === 0) return;
     const name = accountName(user, host);
@@ -97,6 +113,26 @@ export class AccountUsage {
     const used = hour.used[what] ?? 0;
     if (used >= limit) throw sqlErrors.userLimitReached(user, HOURLY_LIMITS[what], limit);
     hour.used[what] = used + 1;
+    report?.({ account: { user, host, limits }, used: what });
+  }
+
+  /** Counts the event of another thread, which has given its client any error. */
+  replay(event: AccountEvent): void {
+    const ignore = (): void => undefined;
+    try {
+      if ('used' in event) this.chargeHourlyLimit(event.account, event.used, ignore);
+      else this.recordLoginAttempt(event.account, event.isRight, ignore);
+    } catch (error) {
+      if (!(error instanceof SqlError)) throw error;
+    }
+  }
+
+  get failedLogins(): FailedLogins {
+    return this.#loginFailures.entries;
+  }
+
+  adoptFailedLogins(failures: FailedLogins): void {
+    for (const [name, known] of failures) this.#loginFailures.set(name, known);
   }
 
   /** FLUSH USER_RESOURCES. */

@@ -35,6 +35,7 @@ import { MAX_TRANSACTION_BYTES } from '../state/limits.ts';
 import type { PlanOffload } from '../state/plan-offload.ts';
 import type { ServerContext, ServerServices } from '../state/server-context.ts';
 import type { StatementPlanner } from '../state/statement-planner.ts';
+import { shareAccountUsage } from '../state/thread-accounts.ts';
 import { XaTransactions } from '../state/xa-transactions.ts';
 import { AnnouncedVersion, type MysqlVersion } from '../variables/announced-version.ts';
 import { applyGlobal } from '../variables/global-value.ts';
@@ -252,6 +253,7 @@ export async function openServerContext(
     },
   };
   shareTotals(context);
+  await shareAccountUsage(context);
   const { memoryBudget, transfers } = options;
   memoryBudget?.trackStatementUsage(context.memory);
   if (transfers !== undefined) memoryBudget?.trackUsage('transfers', () => transfers.usedBytes);

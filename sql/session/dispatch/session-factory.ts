@@ -16,9 +16,10 @@ import { type AccountCredentials, accountName } from '../../schema/privilege/acc
 import type { RoleSettings } from '../../schema/privilege/roles.ts';
 import type { StatusCounters } from '../../statement/status-counters.ts';
 import { INTERNAL_CONNECTION_ID } from '../monitoring/process-list.ts';
-import { AccountLimits, checkConnections } from '../state/account-limits.ts';
+import { AccountLimits, checkConnections, isCountedAcrossThreads } from '../state/account-limits.ts';
 import { DISCARDING_WRITER } from '../state/capture.ts';
 import type { ServerContext } from '../state/server-context.ts';
+import { sessionsElsewhere } from '../state/thread-accounts.ts';
 import { roleSettings } from '../variables/role-settings.ts';
 import { ClientSession } from './client-session.ts';
 import { LoadedAccounts } from './loaded-accounts.ts';
@@ -65,6 +66,8 @@ export class SqlSessionFactory implements SessionFactory<ClientSession> {
 
   async findAccount(user: string, host: string): Promise<AccountCredentials | undefined> {
     if (!this.#isUpToDate) await this.refreshAccounts();
+    const account = this.#server.threads && this.loaded.match(user, host);
+    if (account && isCountedAcrossThreads(this.#server, account)) await sessionsElsewhere(this.#server, account);
     return this.loaded.findAccount(user, host);
   }
 
@@ -96,6 +99,9 @@ export class SqlSessionFactory implements SessionFactory<ClientSession> {
     if (!this.#isUpToDate) await this.refreshAccounts();
     const account = this.loaded.match(identity.user, identity.host);
     if (account === undefined) throw sqlErrors.accessDenied(identity.user, identity.host, true);
+    const ownElsewhere = isCountedAcrossThreads(this.#server, account)
+      ? await sessionsElsewhere(this.#server, account)
+      : 0;
     const access = new AccountAccess(accounts, account, identity.host, this.#roleSettings);
     const isNew = processes.find(identity.connectionId) === undefined;
     const isAdmin = access.hasGlobalPrivilege('CONNECTION_ADMIN', 'SUPER');
@@ -112,7 +118,7 @@ export class SqlSessionFactory implements SessionFactory<ClientSession> {
       if (!sharedPlanner.hasDatabase(identity.database)) throw sqlErrors.badDb(identity.database);
       access.setCurrentDatabase(identity.database);
     }
-    checkConnections(this.#server, account);
+    checkConnections(this.#server, account, ownElsewhere);
     const login = { account: access.account, access, limits: new AccountLimits(this.#server, account) };
     const session = new ClientSession(this.#server, { identity, control, login });
     const { process } = session.session;

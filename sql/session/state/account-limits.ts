@@ -6,6 +6,7 @@ import { type Account, accountName } from '../../schema/privilege/account-store.
 import { type AccountUsage, DAY_MS } from '../../schema/privilege/account-usage.ts';
 import { traitsOf } from '../../statement/traits.ts';
 import type { CommonServices, ServerContext } from './server-context.ts';
+import { sessionsOf } from './thread-accounts.ts';
 
 export function isPasswordExpired({ globals, env }: CommonServices, account: Account): boolean {
   const days = account.policy?.lifetimeDays ?? globals.number('default_password_lifetime');
@@ -13,15 +14,25 @@ export function isPasswordExpired({ globals, env }: CommonServices, account: Acc
   return account.expired || (days > 0 && env.clock.nowMs() > passwordChangedMs + days * DAY_MS);
 }
 
-/** Checks the connection limits, for which idle sessions make room, and counts a new connection. Throws 1203 and 1226. */
+/** Returns whether a login must first hear from the other SQL threads. */
+export function isCountedAcrossThreads({ globals, threads }: ServerContext, { policy, limits }: Account): boolean {
+  if (threads === undefined) return false;
+  return [policy?.failedAttempts, globals.number('max_user_connections'), ...Object.values(limits ?? {})].some(Boolean);
+}
+
+/**
+ * Checks the connection limits, for which idle sessions make room, and counts a new connection. The account has `elsewhere`
+ * sessions on other threads. Throws 1203 and 1226.
+ */
 export function checkConnections(
   { globals, processes, usage }: Pick<ServerContext, 'globals' | 'processes' | 'usage'>,
   account: Account,
+  elsewhere: number,
 ): void {
   const own = account.limits?.max_user_connections ?? 0;
   const limit = own || globals.number('max_user_connections');
   const name = accountName(account.user, account.host);
-  const excess = limit > 0 ? processes.all().filter((process) => process.account === name).length + 1 - limit : 0;
+  const excess = limit > 0 ? sessionsOf({ processes }, name) + elsewhere + 1 - limit : 0;
   if (!processes.evictIdle(excess, name, 'account')) {
     throw own > 0
       ? sqlErrors.userLimitReached(account.user, 'max_user_connections', own)
