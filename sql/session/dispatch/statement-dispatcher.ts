@@ -102,7 +102,8 @@ export class StatementDispatcher implements StatementRunner {
     const { plans, server } = this.#session;
     const options = this.#unpreparedParseOptions();
     if (text.length - from < LONG_STATEMENT_BYTES) return statements.next(from, options);
-    return server.runningStatementMemory.parseAlone(() => plans.runSteps(statements.nextInSteps(from, options)));
+    const kind = /^\s*select\s+[^\s/]/i.test(text.toString('latin1', from, from + 256)) ? 'select' : undefined;
+    return server.runningStatementMemory.parseAlone(() => plans.runSteps(statements.nextInSteps(from, options), kind));
   }
 
   #unpreparedParseOptions(): ParseOptions {

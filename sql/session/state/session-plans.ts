@@ -121,13 +121,19 @@ export class SessionPlans {
 
   /**
    * Runs the steps that prepare a statement, and lets other sessions run between them. KILL ends them, and so does the time
-   * limit of `statement`, which then counts from their start. Throws 1317, 3024 and 1037.
+   * limit of `statement`, which then counts from their start. 'select' stands for a query without hints that is still being
+   * parsed. Throws 1317, 3024 and 1037.
    */
-  runSteps<T>(steps: Steps<T>, statement?: Statement): ValueOrPromise<T> {
+  runSteps<T>(steps: Steps<T>, statement?: Statement | 'select'): ValueOrPromise<T> {
     const { planRunner, server } = this.#session;
     return runSteps(steps, server.env, (startMs) => {
-      const hint = statement?.kind === 'query' ? timeLimitHint(leadingSelect(statement)) : undefined;
-      planRunner.checkPreparation(startMs, statement?.kind === 'query', Number(hint?.argument ?? 0) || undefined);
+      const query = typeof statement === 'object' && statement.kind === 'query' ? statement : undefined;
+      const hint = query && timeLimitHint(leadingSelect(query));
+      planRunner.checkPreparation(
+        startMs,
+        statement === 'select' || query !== undefined,
+        Number(hint?.argument ?? 0) || undefined,
+      );
       requireHeap(server.env.host, STEPS_HEAP_HEADROOM_BYTES);
     });
   }
