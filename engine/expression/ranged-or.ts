@@ -40,10 +40,12 @@ export function compileOrAsIntervalSearch(or: CallExpression, compile: Compile):
   const bounded = new Set(bounds.map(({ side }) => side));
   const isAllEqualities = bounded.size === written.length && bounds.every(({ isLow, isHigh }) => isLow && isHigh);
   if (bounded.size < MIN_INDEXED_DISJUNCTS || isAllEqualities) return undefined;
-  const sides = written.map(compile);
   const others = [...written.keys()].filter((side) => !bounded.has(side));
+  const compiledOthers = new Map(others.map((side) => [side, compile(written[side]!)]));
   // The disjuncts are not evaluated in their written order, which would show in their errors and assignments.
-  if (sides.some(({ sequential }) => sequential) || others.some((side) => !sides[side]!.quiet)) return undefined;
+  if ([...compiledOthers.values()].some(({ quiet }) => !quiet)) return undefined;
+  const sides = written.map((disjunct, side) => compiledOthers.get(side) ?? compile(disjunct));
+  if (sides.some(({ sequential }) => sequential)) return undefined;
   const column = compile(bounds[0]!.column);
   const fixed = bounds.map(({ value }) => value);
   const { quiet, valuesIn } = compileRuntimeConstants(fixed, compile);

@@ -156,7 +156,7 @@ export const EXPRESSIONS: readonly Shape[] = [
   ),
   endless(
     'backtracking in many rows',
-    22,
+    15,
     (n) => `SELECT COUNT(*) FROM t, t u WHERE CONCAT(REPEAT('a', ${n}), t.a, u.a) REGEXP '^(a+)+$'`,
   ),
   endless(

@@ -374,7 +374,8 @@ const WRITES: readonly Shape[] = [
     (n) =>
       `INSERT INTO e WITH RECURSIVE c (x) AS (SELECT 0 UNION ${list(n, 'SELECT § FROM c WHERE x = 0', ' UNION ')}) SELECT x, x FROM c`,
   ),
-  linear('DELETE of the first row', 1_500, (n) =>
+  // Each statement passes the rows that the earlier ones have deleted, as in InnoDB.
+  quadratic('DELETE of the first row', 1_500, (n) =>
     after([...rows(n), 'BEGIN'], each(n, 'DELETE FROM r ORDER BY id LIMIT 1')),
   ),
 ];

@@ -340,8 +340,9 @@ function dropForeignKey(draft: TableDraft, name: string): void {
 }
 
 function dropCheck(draft: TableDraft, name: string): void {
-  if (!draft.checks.some(isNamed(name))) throw sqlErrors.checkConstraintNotFound(name);
-  draft.checks = draft.checks.filter((check) => !isNamed(name)(check));
+  const at = draft.checks.findIndex(isNamed(name));
+  if (at < 0) throw sqlErrors.checkConstraintNotFound(name);
+  draft.checks = draft.checks.toSpliced(at, 1);
 }
 
 /** Applies DROP CONSTRAINT. The name must identify exactly one constraint. */

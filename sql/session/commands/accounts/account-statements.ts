@@ -293,9 +293,10 @@ function revokeDroppedRoles(session: SessionWith<'accounts'>, changes: Changes):
 }
 
 function renameUsers(session: SessionWith<'accounts'>, statement: RenameUser, changes: Changes): void {
+  const roles = rolesInUse(session);
   for (const { from, to } of statement.renames) {
     const account = pendingAccount(session, changes, keyOfAccount(session, from));
-    if ([from, to].some((name) => isRole(session, keyOfAccount(session, name)))) throw sqlErrors.renameRole();
+    if ([from, to].some((name) => roles.has(keyOfAccount(session, name)))) throw sqlErrors.renameRole();
     const target = resolveAccount(session, to);
     const key = accountName(target.user, target.host);
     if (account === undefined || pendingAccount(session, changes, key) !== undefined) {
@@ -306,9 +307,9 @@ function renameUsers(session: SessionWith<'accounts'>, statement: RenameUser, ch
   }
 }
 
-/** Returns whether the account has been granted to another account as a role. */
-function isRole(session: SessionWith<'accounts'>, key: string): boolean {
-  return session.server.accounts.all().some(({ roles }) => roles.some(({ role }) => role === key));
+/** Returns the accounts that have been granted to another account as a role. */
+function rolesInUse(session: SessionWith<'accounts'>): ReadonlySet<string> {
+  return new Set(session.server.accounts.all().flatMap(({ roles }) => roles.map(({ role }) => role)));
 }
 
 async function setPassword(session: SessionWith<'accounts'>, statement: SetPassword, changes: Changes): Promise<void> {
