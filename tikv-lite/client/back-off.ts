@@ -61,6 +61,8 @@ export interface BackOffOptions {
 }
 
 export class BackOff {
+  /** What the last wait was for. */
+  lastReason: string | undefined;
   readonly #options: BackOffOptions;
   readonly #nextDelayMs = new Map<BackOffClass, number>();
   #totalMs = 0;
@@ -91,6 +93,7 @@ export class BackOff {
    */
   async wait(kind: BackOffClass, reason: string, askedMs = 0): Promise<void> {
     this.#options.checkInterrupted?.();
+    this.lastReason = reason;
     const isAsked = askedMs > 0;
     const [waitedMs, limitMs] = isAsked
       ? [this.#serverRequestedWaitMs, MAX_BUSY_BACK_OFF_MS]

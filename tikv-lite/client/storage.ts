@@ -491,6 +491,8 @@ export interface RangeLockOptions {
 export interface Transaction extends Reader {
   /** Undefined if the transaction is not visible to other sessions. */
   readonly activity?: TransactionActivity | undefined;
+  /** Tells a user how far a running commit has come, if it is large or has had to wait. */
+  readonly commitProgress?: string | undefined;
   readonly startTs: Ts;
   readonly mode: 'pessimistic' | 'optimistic';
   /** True once something was written or locked. */

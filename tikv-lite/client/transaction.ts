@@ -18,7 +18,7 @@ import {
 } from '../../base/index.ts';
 import { MAX_STATEMENT_ORDER, nextStatement, type StatementOrder, settingsIdOf } from '../mvcc/statement-order.ts';
 import { contextForReads } from './client-context.ts';
-import type { CommitResult, CommittingTransaction } from './commit/commit-state.ts';
+import type { CommitResult, CommitState, CommittingTransaction } from './commit/commit-state.ts';
 import { commitTransaction } from './commit/committer.ts';
 import { keepAlive } from './heart-beats.ts';
 import { TransactionLocks } from './locks/transaction-locks.ts';
@@ -55,6 +55,7 @@ export class ClientTransaction extends UnionReader implements Transaction {
   /** Releases the hold that protects its snapshot from garbage collection. */
   readonly #release: () => void;
   readonly #locks: TransactionLocks;
+  #commitState: CommitState | undefined;
   readonly #commitTsBound: CommitTsUpperBound | undefined;
   readonly #writesNewKeys: boolean;
   readonly #addsData: boolean;
@@ -112,6 +113,10 @@ export class ClientTransaction extends UnionReader implements Transaction {
 
   get activity(): TransactionActivity {
     return this.#locks.activity;
+  }
+
+  get commitProgress(): string | undefined {
+    return this.#commitState?.progress;
   }
 
   get sizeBytes(): number {
@@ -365,6 +370,9 @@ export class ClientTransaction extends UnionReader implements Transaction {
       checkInterrupted: this.#checkInterrupted,
       ranges: this.#locks.rangeLocks,
       references: this.#foreignKeyChecks?.needsValidation === true ? this.#foreignKeyChecks : undefined,
+      onAttempt: (state) => {
+        this.#commitState = state;
+      },
       untilWritable: (key) => this.#locks.registerWriteIntents([key]),
     };
   }

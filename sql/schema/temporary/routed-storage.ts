@@ -165,6 +165,10 @@ class RoutedTransaction extends RoutedReader implements Transaction {
     return this.#main.mode;
   }
 
+  get commitProgress(): string | undefined {
+    return this.#main.commitProgress;
+  }
+
   get activity(): Transaction['activity'] {
     return this.#main.activity;
   }

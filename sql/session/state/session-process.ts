@@ -166,7 +166,10 @@ export class SessionProcess implements Process {
     if (this.turn?.isWaiting === true) return 'Waiting for its resource group';
     if (locks.stage !== undefined) return locks.stage;
     if (this.reader !== undefined && server.binlog !== undefined) return this.reader.stage(server.binlog);
-    return transaction.committer.isCommitting ? 'waiting for handler commit' : (planRunner.stage ?? 'executing');
+    const { committing } = transaction.committer;
+    if (committing === undefined) return planRunner.stage ?? 'executing';
+    const progress = committing.commitProgress;
+    return progress === undefined ? 'waiting for handler commit' : `commit: ${progress}`;
   }
 
   info(): string | null {

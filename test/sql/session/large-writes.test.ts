@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { openTestStorage } from '../support/test-storage.ts';
 import { type SqlServer, startSqlServer } from './sql-server.ts';
 
@@ -106,4 +107,20 @@ test('a large INSERT … SELECT waits for a transaction that has inserted one of
     [await numberOf(first, 'SELECT MAX(v) FROM t'), await numberOf(first, 'SELECT @n')],
     [10_000, 10_000],
   );
+});
+
+test('the process list shows how far a large commit has come', async () => {
+  await recreate();
+  await first.query('BEGIN');
+  await first.query('INSERT INTO t SELECT i, i FROM n');
+  const process = server.sql.context.processes.find(first.threadId)!;
+  const written = new Set<number>();
+  let isDone = false;
+  const committed = first.query('COMMIT').finally(() => (isDone = true));
+  for (; !isDone; await nextTurn()) {
+    const match = /^commit: (\d+) of 2000\d keys written$/.exec(process.stage());
+    if (match !== null) written.add(Number(match[1]));
+  }
+  await committed;
+  assert.ok(written.size > 1 && Math.max(...written) > 10_000, [...written].join());
 });

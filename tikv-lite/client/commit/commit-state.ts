@@ -50,6 +50,8 @@ export interface CommittingTransaction extends Writes, TransactionStart {
   readonly untilWritable?: ((key: Key) => ValueOrPromise<void>) | undefined;
   /** Throws to interrupt a commit that is large or has to wait, which is rolled back if it is not yet decided. */
   readonly checkInterrupted?: (() => void) | undefined;
+  /** Gets the state of each attempt to commit. */
+  readonly onAttempt?: ((state: CommitState) => void) | undefined;
 }
 
 export interface CommitResult {
@@ -82,6 +84,8 @@ export class CommitState {
   /** The commit_ts of a one-phase commit, if the client has chosen it and has validated the ranges up to it. */
   validatedTs: Ts | undefined;
   isInterrupted = false;
+  /** Counted only in a large transaction. */
+  prewrittenKeys = 0;
   #phase: CommitPhase = 'planning';
   /**
    * The next request may find the effects of a failed one. Over the network this includes a rejected request, which may
@@ -98,6 +102,16 @@ export class CommitState {
     else this.small = mutations;
     this.primary = committing.primary ?? choosePrimary(mutations);
     this.backOff = newBackOff(this.context, MAX_PREWRITE_BACK_OFF_MS, () => this.checkInterrupted());
+    committing.onAttempt?.(this);
+  }
+
+  /** See `Transaction.commitProgress`. */
+  get progress(): string | undefined {
+    const { lastReason } = this.backOff;
+    const retry = lastReason && `retrying after a wait for ${lastReason}`;
+    if (this.large === undefined) return retry;
+    if (this.isCommitted) return 'committed, removing its locks';
+    return `${this.prewrittenKeys} of ${this.large.length} keys written${retry ? `, ${retry}` : ''}`;
   }
 
   enter(phase: CommitPhase): void {

@@ -148,7 +148,11 @@ export class TwoPhaseCommit implements HeartBeatSender {
       this.#state.checkInterrupted();
       const from = sent;
       sent = large.endOfPiece(from, keys * chunkRequests, bytes * chunkRequests);
-      return this.#prewriteAll(large.slice(from, sent), mode).then(() => undefined);
+      const piece = large.slice(from, sent);
+      const { length } = piece;
+      return this.#prewriteAll(piece, mode).then(() => {
+        this.#state.prewrittenKeys += length;
+      });
     });
     return undefined;
   }
