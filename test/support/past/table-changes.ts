@@ -138,6 +138,20 @@ export const PLANNERS = {
     sql: `ALTER TABLE ${name} MODIFY pad VARCHAR(${100 + random.below(100)}), ALGORITHM = COPY`,
     after: tables,
   }),
+  repartition: (context) => {
+    const partitions = 1 + context.random.below(context.sizes.partitions);
+    const sql = `ALTER TABLE ${context.name} PARTITION BY HASH (id) PARTITIONS ${partitions}`;
+    return withTable(context, sql, { partitions, bounds: [] });
+  },
+  'insert-select': (context) => {
+    const { name, table, sizes } = context;
+    const shift = 3 * sizes.rows;
+    const ids = [...table.rows.keys()];
+    if (table.bounds.length > 0 || ids.some((id) => id >= shift)) return undefined;
+    const copies = [...table.rows].map(([id, v]) => [id + shift, v] as const);
+    const sql = `INSERT INTO ${name} (id, v, pad) SELECT id + ${shift}, v, pad FROM ${name}`;
+    return withTable(context, sql, { rows: new Map([...table.rows, ...copies]) });
+  },
   'add-partition': (context) => {
     const { bounds, partitions } = context.table;
     if (bounds.length === 0) return undefined;
@@ -181,7 +195,7 @@ export const ALL_KINDS: readonly ChangeKind[] = [
 ];
 
 /** The DDL that reads a whole table, and so runs long enough to be interrupted. */
-export const SLOW_KINDS: readonly ChangeKind[] = ['copy', 'index', 'create-select', 'failed-copy'];
+export const SLOW_KINDS: readonly ChangeKind[] = ['copy', 'index', 'create-select', 'repartition', 'failed-copy'];
 
 /** Draws a change of one of these kinds. A missing database or table is created first, and so are its rows. */
 export function planChange(tables: DatabaseModel, random: Random, sizes: Sizes, kinds = ALL_KINDS): Change {
