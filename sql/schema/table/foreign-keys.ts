@@ -281,19 +281,24 @@ async function findRows(session: WriteSession, search: RowSearch, ts: Ts): Promi
   const mode = needsRows ? 'exclusive' : 'shared';
   const reader = new LockingReader(locks, { mode, isCheck: true, locksGaps, onlyWaits: !locks.hasSharedLocks });
   const codec = tableCodec(table);
-  const writer = new TableWriter(table);
   const path = searchPath(session, search);
   if (path === undefined) return [];
   if (path.kind === 'record') {
     const { handle } = path;
     const key = codec.recordKey(handle);
-    if (!needsRows)
-      return (locks.shareLockedValue(key) ?? (await reader.get(key))) === undefined ? [] : [{ handle, values: [] }];
-    const row = await writer.read(session, handle);
+    if (!needsRows) {
+      if (!locks.hasLockedParent(key)) {
+        if ((locks.shareLockedValue(key) ?? (await reader.get(key))) === undefined) return [];
+        locks.noteLockedParent(key);
+      }
+      return [{ handle, values: [] }];
+    }
+    const row = await new TableWriter(table).read(session, handle);
     if (row === undefined && locks.hasSharedLocks && (await reader.get(key)) !== undefined)
       return findRows(session, search, ts);
     return row === undefined ? [] : [row];
   }
+  const writer = new TableWriter(table);
   const { values, prefix, prefixOf, handleOf } = path;
   const scanner = reader.scan(prefixRange(path.prefix), {});
   const rows: StoredRow[] = [];

@@ -18,6 +18,8 @@ import {
 } from '../../../tikv-lite/index.ts';
 import type { StatementTransaction } from '../../statement/statement-context.ts';
 
+const MAX_KNOWN_PARENTS = 32_768;
+
 /** A statement that need not be retried for its correctness is retried only in this many attempts, so that it ends. */
 const MAX_OPTIONAL_RETRY_ATTEMPTS = 3;
 /** The limit on the values that are read ahead together. Wider rows are locked one by one. */
@@ -62,6 +64,7 @@ export class StatementLocks {
   latest: ReadView;
   /** Set if the statement's last lock is that of its only row. */
   intentsFor: LockOptions['intentsFor'];
+  #lockedParents: Set<Key> | undefined;
   /** The committed values of keys on which `shareLockAhead` has taken shared locks for the current batch of rows. */
   #shareLockedValues: ReadonlyMap<Key, Uint8Array> | undefined;
   readonly #statementTransaction: StatementTransaction;
@@ -212,6 +215,19 @@ export class StatementLocks {
   shareLockedValue(key: Key): Uint8Array | undefined {
     const value = this.#shareLockedValues?.get(key);
     return value !== undefined && this.transaction.buffered(key) === undefined ? value : undefined;
+  }
+
+  /** Returns whether a foreign key check has found and locked this record, and the transaction has not written it since. */
+  hasLockedParent(key: Key): boolean {
+    return this.#lockedParents?.has(key) === true && this.transaction.buffered(key) === undefined;
+  }
+
+  noteLockedParent(key: Key): void {
+    // A record that the transaction has written may be gone after a rollback to a checkpoint.
+    if (this.transaction.buffered(key) !== undefined) return;
+    if (this.#lockedParents === undefined || this.#lockedParents.size >= MAX_KNOWN_PARENTS)
+      this.#lockedParents = new Set();
+    this.#lockedParents.add(key);
   }
 
   releaseTentativeLocks(): ValueOrPromise<void> {

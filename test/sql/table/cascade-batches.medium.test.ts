@@ -99,3 +99,18 @@ test('parents with more children than a batch holds are deleted whole', async ()
   const { rows } = await sql.query('SELECT (SELECT COUNT(*) FROM child), COUNT(up) FROM note');
   assert.deepEqual(rows, [['2', '1']]);
 });
+
+test('a statement reads each parent once, and again after it has changed it', async () => {
+  await createFamilies(3);
+  const readsOf = async (count: number): Promise<number> => {
+    await run('BEGIN');
+    const reads = mock.method(SnapshotReader.prototype, 'get');
+    const rows = Array.from({ length: count }, (_, i) => `(${i}, ${1 + (i % 3)})`);
+    await run(`INSERT INTO note VALUES ${rows}`).finally(() => mock.restoreAll());
+    await run('ROLLBACK');
+    return reads.mock.callCount();
+  };
+  assert.equal(await readsOf(300), await readsOf(30));
+  await run('CREATE TRIGGER gone BEFORE INSERT ON note FOR EACH ROW DELETE FROM parent WHERE id = NEW.id');
+  await assert.rejects(run('INSERT INTO note VALUES (100, 2), (2, 2)'), { errno: 1452 });
+});
