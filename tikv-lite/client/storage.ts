@@ -645,7 +645,7 @@ export type TransactionErrorKind =
   | 'unavailable';
 
 /** The failure of a transaction. The session maps each kind to a MySQL error. */
-export class TransactionError extends Error {
+export class TransactionError extends ExpectedError {
   override readonly name = 'TransactionError';
   readonly kind: TransactionErrorKind;
   /** The key it is about, where there is one ('key-exists', 'write-conflict'). */
