@@ -114,7 +114,11 @@ async function openOwnStore(
   const server = await RoleServer.open({ env, config, log, memory }, description, opened);
   registerRolePlaceholders(server.grpc);
   const ofPd = opened.add(new ResourceStack());
-  const store = await openStoreComponent(server, { directory, claimed, endpoints: [pdAddress] }, opened);
+  const store = await openStoreComponent(
+    server,
+    { directory, claimed, endpoints: [pdAddress], rebuildsPd: true },
+    opened,
+  );
   await server.listen(opened);
   return { ...store, server, ofPd };
 }

@@ -40,6 +40,8 @@ const SERVICES = [
 export interface StoreRoleOptions extends Pick<GrpcPdClientOptions, 'endpoints' | 'ownMember' | 'clusterId'> {
   readonly directory: string;
   readonly claimed?: LockedDirectory | undefined;
+  /** See `StoreNodeOptions`. */
+  readonly rebuildsPd?: boolean;
 }
 
 export interface StoreComponent {
@@ -108,6 +110,7 @@ export async function openStoreComponent(
       expel(`${reason.message}: the store was removed while it was offline, so its data is obsolete`),
     directory: place.directory,
     claimed: place.claimed,
+    rebuildsPd: place.rebuildsPd,
     pd,
     transport: opened.add(new GrpcStoreTransport(links, server.failureDetector)),
     deadlocks: opened.add(new GrpcDeadlockClient(links)),

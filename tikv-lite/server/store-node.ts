@@ -67,6 +67,8 @@ export interface StoreAdapter {
 }
 
 export interface StoreNodeOptions extends Omit<StoreOptions, 'bootstrap'> {
+  /** PD is lost, and this process rebuilds it from the open store. */
+  readonly rebuildsPd?: boolean | undefined;
   /** Must not be shared with another store, because commands for its regions arrive through it. */
   readonly pd: PdClient;
   readonly transport: StoreTransport;
@@ -140,7 +142,8 @@ export interface StoreNode {
 export async function openStoreNode(env: Env, options: StoreNodeOptions): Promise<StoreNode> {
   const claimed = options.claimed ?? (await lockStoreDirectory(env, options));
   try {
-    if (options.transport !== noTransport && (claimed.identity?.featureVersion ?? 0) < BASELINE_FEATURE_VERSION)
+    const hasOtherPd = options.transport !== noTransport && options.rebuildsPd !== true;
+    if (hasOtherPd && (claimed.identity?.featureVersion ?? 0) < BASELINE_FEATURE_VERSION)
       await refuseRetiredCluster({ ...options, timers: env.timers });
     const bootstrap = await resolveStoreIdentity(env, options, claimed.identity);
     return await assembleStoreNode(env, { ...options, claimed }, bootstrap);
