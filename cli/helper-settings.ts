@@ -10,6 +10,7 @@ import type { ChangeFeed } from '../tikv-lite/index.ts';
 import type { ProcessContext } from './assembly/process.ts';
 
 const QUERY_WORKER_SCRIPT = fileURLToPath(new URL('./helper.js', import.meta.url));
+export const SQL_THREAD_SCRIPT: string = fileURLToPath(new URL('./sql-thread.js', import.meta.url));
 
 /** Returns the settings of the process that holds columnar replicas, or undefined if they are disabled. */
 export function columnarSettings(

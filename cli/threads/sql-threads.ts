@@ -1,7 +1,6 @@
 /** The store's thread starts the SQL threads, serves their calls, gives them connections, and replaces one that dies. */
 
 import type { Socket } from 'node:net';
-import { fileURLToPath } from 'node:url';
 import {
   type MetricValue,
   pause,
@@ -17,6 +16,7 @@ import { evictEndedGateways, LinkedPeers, ReplicaSharing, serveLogFiles } from '
 import type { StandaloneStore } from '../../tikv-lite/index.ts';
 import type { SharedStore } from '../../tikv-lite/threads/index.ts';
 import type { Assembly } from '../assembly/assembly.ts';
+import { SQL_THREAD_SCRIPT } from '../helper-settings.ts';
 import { planSqlThread } from '../memory-settings.ts';
 import type { FurtherThreads, MySqlService } from '../sql-front-end.ts';
 import { loadPasswordKey } from '../tls-files.ts';
@@ -33,7 +33,6 @@ import {
   type ThreadSpec,
 } from './thread-protocol.ts';
 
-const THREAD_SCRIPT = fileURLToPath(new URL('./sql-thread.js', import.meta.url));
 /** A thread's heap may grow to this multiple of its share before the thread is ended. */
 const HEAP_LIMIT_FACTOR = 2;
 const RESTART_DELAY_MS = 1000;
@@ -131,7 +130,7 @@ export class SqlThreads implements FurtherThreads {
       timestamps: this.#standalone.shareTimestamps(),
       sessionCounts: this.peers.sessionCounts,
     };
-    const thread = startThread(THREAD_SCRIPT, HEAP_LIMIT_FACTOR * plan.parts.heap, spec);
+    const thread = startThread(SQL_THREAD_SCRIPT, HEAP_LIMIT_FACTOR * plan.parts.heap, spec);
     const link = openLink(thread, process.env.timers);
     const running: RunningThread = { thread, link, gatewayId: undefined, sockets: 0, figures: undefined };
     const ready = withResolvers<boolean>();

@@ -60,7 +60,7 @@ export class Deployment {
     writeFileSync(join(directory, 'clock'), '0');
     const environment = {
       AGEING_DIRECTORY: directory,
-      SHOAL_LIMITS_MEMORY_BUDGET_MB: '1024',
+      SHOAL_LIMITS_MEMORY_BUDGET_MB: process.env['SHOAL_SERVER_CORES'] === undefined ? '1024' : '2048',
       UV_THREADPOOL_SIZE: '8',
       GRPC_VERBOSITY: 'NONE',
       // Every jump of the clocks causes warnings about missed heartbeats.
