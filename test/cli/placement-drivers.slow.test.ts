@@ -41,7 +41,7 @@ async function membersAt({ host, port }: Pick<Member, 'host' | 'port'>): Promise
 
 /** Runs `shoal pd`, which must fail, and returns its error output. */
 async function refused(args: readonly string[]): Promise<string> {
-  const child = spawn(process.execPath, [mainScript, 'pd', '--status-port', '0', ...args], {
+  const child = spawn(process.execPath, [mainScript, 'pd', '--insecure', '--status-port', '0', ...args], {
     stdio: ['ignore', 'ignore', 'pipe'],
     timeout: 30_000,
   });

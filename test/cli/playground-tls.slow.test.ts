@@ -25,7 +25,7 @@ async function shoal(...words: readonly string[]): Promise<string> {
 
 before(async () => {
   directory = await mkdtemp(join(tmpdir(), 'shoal-tls-'));
-  playground = await PlaygroundProcess.start(['--tls', '--data-dir', directory, '--pd=1', '--store=1', '--sql=1']);
+  playground = await PlaygroundProcess.start(['--tls', '--data-dir', directory, '--pd=1', '--store=1', '--gateways=1']);
   pd = ['--pd', `127.0.0.1:${playground.part('pd-1').port}`];
 });
 

@@ -15,7 +15,7 @@ let directory: string;
 let playground: PlaygroundProcess;
 
 function start(): Promise<PlaygroundProcess> {
-  return PlaygroundProcess.start(['--data-dir', directory, '--tls', '--sql=1', '--labels=zone=a/b/c']);
+  return PlaygroundProcess.start(['--data-dir', directory, '--tls', '--gateways=1', '--labels=zone=a/b/c']);
 }
 
 /** Runs the statement on a new connection. */
