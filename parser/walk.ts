@@ -17,7 +17,7 @@ export function treeNodes(root: unknown, enters?: (node: TreeNode) => boolean): 
     if (Array.isArray(node)) pushInReverse(node, pending);
     else {
       nodes.push(node);
-      if (enters?.(node) !== false) pushInReverse(Object.values(node), pending);
+      if (enters?.(node) !== false) pushFieldsInReverse(node, pending);
     }
   }
   return nodes;
@@ -26,6 +26,20 @@ export function treeNodes(root: unknown, enters?: (node: TreeNode) => boolean): 
 /** As an inner loop of `treeNodes`, V8 would optimize this for one long list, and then deoptimize it for every node. */
 function pushInReverse(children: readonly unknown[], pending: unknown[]): void {
   for (let at = children.length - 1; at >= 0; at--) if (typeof children[at] === 'object') pending.push(children[at]);
+}
+
+/** `Object.values` would take most of the time of a walk. */
+function pushFieldsInReverse(node: object, pending: unknown[]): void {
+  const first = pending.length;
+  for (const name in node) {
+    const value: unknown = node[name as keyof typeof node];
+    if (typeof value === 'object' && value !== null) pending.push(value);
+  }
+  for (let low = first, high = pending.length - 1; low < high; low++, high--) {
+    const value = pending[low];
+    pending[low] = pending[high];
+    pending[high] = value;
+  }
 }
 
 type ExpressionOrTableNode = Expression | BaseTable;

@@ -186,7 +186,10 @@ export interface PrivilegeTargetTable {
   readonly table: string;
 }
 
-/** Adds a column to the required privileges. The columns of one table are combined into one need. */
+/** A statement has a need for each of its table references, which can be tens of thousands. */
+const MAX_SEARCHED_NEEDS = 256;
+
+/** Adds a column to the required privileges. The columns of one table are combined with its recent need. */
 export function requireColumnPrivilege(
   needs: PrivilegeRequirement[],
   privilege: string,
@@ -194,7 +197,8 @@ export function requireColumnPrivilege(
   column: string,
   isWildcard = false,
 ): void {
-  for (const need of needs) {
+  for (let at = needs.length - 1; at >= Math.max(0, needs.length - MAX_SEARCHED_NEEDS); at--) {
+    const need = needs[at]!;
     if (need.kind !== 'columns' || need.table !== table || need.database !== database) continue;
     if (need.privilege !== privilege || need.isWildcard !== isWildcard) continue;
     (need.columns as Set<string>).add(column);

@@ -306,7 +306,8 @@ const CLAUSES: readonly Shape[] = [
 ];
 
 const WRITES: readonly Shape[] = [
-  linear('INSERT rows', 100_000, (n) => `INSERT INTO e VALUES ${list(n, '(#, #)')}`),
+  // Both sizes are too large for a one-phase commit, which costs half as much for each row.
+  linear('INSERT rows', 500_000, (n) => `INSERT INTO e VALUES ${list(n, '(#, #)')}`),
   linear('INSERT rows of expressions', 30_000, (n) => `INSERT INTO e VALUES ${list(n, '(# + 1, ABS(#))')}`),
   linear(
     'INSERT rows of subqueries',
