@@ -10,7 +10,7 @@
 
 import { parseArgs } from 'node:util';
 import { type ServerProcess, startServer } from '../../test/support/server-process.ts';
-import { residentMb, threadMicros } from './cpu-time.ts';
+import { cpuMicros, residentMb, threadMicros } from './cpu-time.ts';
 import { openPeer } from './peer.ts';
 import { untilAtRest } from './rest.ts';
 import { median } from './side-by-side.ts';
@@ -26,10 +26,11 @@ interface Cost {
 
 async function costOf(script: string, target: Target, load: Load): Promise<Cost> {
   await untilAtRest(target.pid);
-  const before = threadMicros(target.pid);
+  const [before, totalBefore = 0] = [threadMicros(target.pid), cpuMicros(target.pid)];
   const { transactions } = await run(script, target, load);
   const used = [...threadMicros(target.pid)].map(([id, micros]) => (micros - (before.get(id) ?? 0)) / transactions);
-  return { total: used.reduce((sum, micros) => sum + micros), busiest: Math.max(...used) };
+  // MySQL's threads end with their connections, so the total is that of the process.
+  return { total: ((cpuMicros(target.pid) ?? 0) - totalBefore) / transactions, busiest: Math.max(...used) };
 }
 
 /** The first target has one core, and the last is the peer. */
