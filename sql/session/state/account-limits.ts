@@ -15,7 +15,10 @@ export function isPasswordExpired({ globals, env }: CommonServices, account: Acc
 }
 
 /** Returns whether a login must first hear from the other SQL threads. */
-export function isCountedAcrossThreads({ globals, threads }: ServerContext, { policy, limits }: Account): boolean {
+export function isCountedAcrossThreads(
+  { globals, threads }: Pick<ServerContext, 'globals' | 'threads'>,
+  { policy, limits }: Account,
+): boolean {
   if (threads === undefined) return false;
   return [policy?.failedAttempts, globals.number('max_user_connections'), ...Object.values(limits ?? {})].some(Boolean);
 }
