@@ -147,6 +147,7 @@ export async function alterTable(context: DdlContext, node: ddl.AlterTable): Pro
   const applying = { ...context, copiesAsMysql: mustCopyLikeMysql(context, node, change) };
   const log: BinlogStatementUpdater = (rows) =>
     logAlteredTable(applying, { ...change, target: target ?? place, skipped, named: draft.namedIndexes, rows });
+  await yieldOrInterrupt(context.statement.evaluation);
   log();
   if (resumed?.logged !== undefined) context.job?.setBinlogRewrite(resumed.logged);
   const order = resumed === undefined ? requestedOrder(context, node, change) : undefined;

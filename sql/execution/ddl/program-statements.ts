@@ -7,6 +7,7 @@ import {
   sqlErrors,
   stableTableId,
   type TableInfo,
+  yieldOrInterrupt,
 } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
 import { isTemporaryTable } from '../../metadata/temporary-ids.ts';
@@ -81,6 +82,7 @@ export async function createProgram(context: DdlContext, node: ast.CreateProgram
   const common = { kind, name, databaseId: info.id, database, databaseCollation: info.collation };
   const table = definition.kind === 'trigger' ? resolveTriggerTable(context, definition, database) : undefined;
   const trigger = definition.kind === 'trigger' ? triggerInfo(definition, table) : undefined;
+  await yieldOrInterrupt(statement.evaluation);
   compileDefinition(node, Buffer.from(context.source), { ...common, trigger }, table, (each) => {
     statement.variable(each);
   });
@@ -91,7 +93,9 @@ export async function createProgram(context: DdlContext, node: ast.CreateProgram
     context.job?.setBinlogRewrite({ statements: [] });
     return;
   }
-  checkBodyForReplicas(context);
+  await yieldOrInterrupt(statement.evaluation);
+  checkBodyForReplicas(context, 'program');
+  await yieldOrInterrupt(statement.evaluation);
   if (event !== undefined) logEventDefinition(context, event, definer);
   else logRoutineOrTrigger(context);
   const made: Omit<ProgramInfo, 'id'> = {
@@ -223,7 +227,7 @@ export function dropTriggersOf(schema: SchemaEdit, table: TableInfo): void {
 export async function alterProgram(context: DdlContext, node: ast.AlterProgram): Promise<void> {
   const { database, name } = qualify(context, node.name);
   const { changes, type: kind } = node;
-  checkBodyForReplicas(context);
+  checkBodyForReplicas(context, 'program');
   await changeSchema(context, (schema) => {
     const { info } = writableDatabase(schema, context, database);
     const program = findProgram(schema, database, kind, name);

@@ -95,7 +95,9 @@ export function* buildTable(
   };
   checkAutoIncrement(table);
   checkImplicitPrimaryKeyVisible(table);
+  yield;
   yield* checkColumnExpressions(context, table);
+  yield;
   checkRequiredPrimaryKey(context, table);
   return table;
 }

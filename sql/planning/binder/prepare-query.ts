@@ -131,6 +131,7 @@ function* optimizeToPhysicalPlan(
   const rewritten = hasSubqueries(kinds) ? yield* rewriteSubqueries(ordered, context, options) : ordered;
   const optimized = yield* optimize(rewritten, context, options);
   if (!context.expansion.isSmall) yield* estimateAhead(optimized);
+  yield;
   const built = buildPhysical(optimized, build);
   yield;
   const placed = place(built);

@@ -65,11 +65,11 @@ export function logRoutineOrTrigger({ job, statement }: DdlContext): void {
 }
 
 /** Reports a view or stored program whose body a MySQL replica would reject. */
-export function checkBodyForReplicas({ job, statement }: DdlContext): void {
+export function checkBodyForReplicas({ job, statement }: DdlContext, kind: 'view' | 'program'): void {
   if (job === undefined) return;
   const refusal = mysqlBodyError(job.query, statement);
   if (refusal !== undefined) reportUnreplicable(statement, refusal);
-  else reportUnreplicableOnNewer(statement, () => newerMysqlBodyError(job.query, statement.evaluation.sqlMode));
+  else reportUnreplicableOnNewer(statement, () => newerMysqlBodyError(job.query, statement.evaluation.sqlMode, kind));
 }
 
 function mysqlBodyError(text: string, statement: DdlContext['statement']): SqlError | undefined {

@@ -39,9 +39,9 @@ export function newerMysqlTableError(table: TableInfo): SqlError | undefined {
 }
 
 /** Like `newerMysqlTableError`, for a view or stored program. */
-export function newerMysqlBodyError(text: string, sqlMode: ParserMode): SqlError | undefined {
-  const [root, { symbols }] = [parse(text, { sqlMode }), allTokensOf(text, sqlMode)];
-  const hash = root.kind === 'create-view' ? legacyHashIn(root) : undefined;
+export function newerMysqlBodyError(text: string, sqlMode: ParserMode, kind: 'view' | 'program'): SqlError | undefined {
+  const { symbols } = allTokensOf(text, sqlMode);
+  const hash = kind === 'view' ? legacyHashIn(parse(text, { sqlMode })) : undefined;
   if (hash !== undefined) return sqlErrors.spDoesNotExist('FUNCTION', hash);
   const removed = symbols
     .map((symbol, i) => `${symbol} ${symbols[i + 1]}`)
