@@ -349,7 +349,6 @@ export class SqlPlanner implements StatementPlanner {
         const epoch = this.#columnar?.epoch;
         const prepared = yield* this.#prepare(statement, environment);
         if (exceedsJoinSize(prepared.plan, environment)) environment.checks?.set('join size', refuseBigSelect);
-        yield;
         const isPoint = prepared.context.warnings.length === 0;
         const plan =
           (isPoint ? pointSelect(prepared) : undefined) ??
@@ -368,14 +367,12 @@ export class SqlPlanner implements StatementPlanner {
       }
       case 'update': {
         const bound = yield* bindUpdate(statement, environment);
-        yield;
         const plan = new UpdatePlan(bound, (table) => this.#catalogOf(table));
         const isSingle = statement.tables.length === 1 && statement.tables[0]?.kind === 'table';
         return withReplanCheck(this.#metadataLockedWritePlan(bound, plan, isSingle), values);
       }
       case 'delete': {
         const bound = yield* bindDelete(statement, environment);
-        yield;
         const plan = new DeletePlan(bound, (table) => this.#catalogOf(table));
         return withReplanCheck(this.#metadataLockedWritePlan(bound, plan), values);
       }
