@@ -143,6 +143,11 @@ export interface BinderCallbacks {
   mergedView(context: BindContext, view: TableInfo, relation: Relation): Steps<BoundFrom | undefined>;
 }
 
+export interface ParsedView {
+  readonly query: QueryExpression;
+  readonly reads: readonly PrivilegeRequirement[];
+}
+
 type ColumnPrivilege = 'SELECT' | 'INSERT' | 'UPDATE';
 
 /** As in MySQL. */
@@ -195,6 +200,8 @@ export class BindContext {
   readonly temporaryTables = new Map<number, string>();
   /** The updatable views in the FROM clause of a DML statement. Set only while that clause is being bound. */
   mergedViews: Map<Relation, MergedView> | undefined;
+  /** A statement parses each view once, however often it refers to it. */
+  parsedViews: Map<TableInfo, ParsedView> | undefined;
   readonly expansion = new ExpansionBudget();
   /** The target of INSERT … VALUES while its rows are bound. Their subqueries see the rows before their own. */
   growingTable: TableInfo | undefined;

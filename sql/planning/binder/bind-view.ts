@@ -1,16 +1,15 @@
-/**
- * Binds views. A view's SELECT is parsed and bound at each reference, with the view's database as the current database.
- */
+/** Binds views. A view's SELECT is bound at each reference, with the view's database as the current database. */
 
 import { flatMap, type Steps } from '../../../base/index.ts';
 import { type Expression, sqlErrors, type TableInfo } from '../../../engine/index.ts';
 import { parse, type Select } from '../../../parser/index.ts';
 import { readPrivileges } from '../../schema/privilege/read-tables.ts';
 import { literalCollation } from '../../statement/literal-collation.ts';
+import type { PrivilegeRequirement } from '../../statement/required-privileges.ts';
 import { renumberColumns } from '../plan/expressions.ts';
 import type { LogicalPlan, PlanColumn } from '../plan/logical-plan.ts';
 import { applyPending, type PendingApply, select, withColumns } from '../plan/plan-builders.ts';
-import type { BindContext, ViewSettings } from './bind-context.ts';
+import type { BindContext, ParsedView, ViewSettings } from './bind-context.ts';
 import { ExpressionBinder } from './bind-expression.ts';
 import { bindFrom } from './bind-from.ts';
 import { type BoundFrom, type BoundQuery, newBlock } from './block.ts';
@@ -37,28 +36,38 @@ export function viewSettingsOf(view: TableInfo, database: string): ViewSettings 
 }
 
 /** Runs `bind` with the settings of a view, and with its definer's privileges unless it has SQL SECURITY INVOKER. */
-function inView<T>(context: BindContext, table: TableInfo, database: string, query: object, bind: Steps<T>): Steps<T> {
+function inView<T>(
+  context: BindContext,
+  table: TableInfo,
+  database: string,
+  reads: readonly PrivilegeRequirement[],
+  bind: Steps<T>,
+): Steps<T> {
   const { security, definer } = table.view ?? {};
   const settings = viewSettingsOf(table, database);
   const requirement = { database, view: table.name, definer: security === 'INVOKER' ? undefined : definer };
   function* withPrivileges(): Steps<T> {
-    context.environment.needs.push(...readPrivileges(query, settings.currentDatabase));
+    context.environment.needs.push(...reads);
     return yield* bind;
   }
   return context.inView(requirement, settings, withPrivileges());
 }
 
+function parsedView(context: BindContext, view: TableInfo, database: string): ParsedView {
+  const known = context.parsedViews?.get(view);
+  if (known !== undefined) return known;
+  const query = parse(view.view?.select ?? '', {});
+  if (query.kind !== 'query') throw sqlErrors.viewInvalid(database, view.name);
+  const parsed = { query, reads: readPrivileges(query, viewDatabase(view, database)) };
+  (context.parsedViews ??= new Map()).set(view, parsed);
+  return parsed;
+}
+
 export function* bindView(context: BindContext, view: TableInfo, database: string): Steps<BoundQuery> {
-  const statement = parse(view.view?.select ?? '', {});
-  if (statement.kind !== 'query') throw sqlErrors.viewInvalid(database, view.name);
+  const { query, reads } = parsedView(context, view, database);
   try {
-    return yield* inView(
-      context,
-      view,
-      database,
-      statement,
-      bindStoredQuery(context, statement, newBlock(undefined, undefined)),
-    );
+    const bind = bindStoredQuery(context, query, newBlock(undefined, undefined));
+    return yield* inView(context, view, database, reads, bind);
   } catch (error) {
     if (isUnknownNameError(error)) throw sqlErrors.viewInvalid(database, view.name);
     throw error;
@@ -85,7 +94,9 @@ export function* bindMergedView(
   relation: Relation,
 ): Steps<BoundFrom | undefined> {
   const node = view.view && mergeableSelect(view.view);
-  return node && (yield* inView(context, view, relation.database, node, mergeView(context, view, relation, node)));
+  if (node === undefined) return undefined;
+  const reads = readPrivileges(node, viewDatabase(view, relation.database));
+  return yield* inView(context, view, relation.database, reads, mergeView(context, view, relation, node));
 }
 
 function* mergeView(context: BindContext, view: TableInfo, relation: Relation, node: Select): Steps<BoundFrom> {

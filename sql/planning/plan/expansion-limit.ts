@@ -14,7 +14,7 @@ const MAX_EXPRESSION_NODES = 1 << 17;
 const MAX_EXPANSION_FACTOR = 64;
 /** The maximum number of queries added by repeated references to views and CTEs. */
 const MAX_QUERY_EXPANSIONS = 1 << 15;
-/** A view counts as several queries, because it is parsed and bound at each reference. */
+/** A view counts as several queries, because it is bound at each reference. */
 const VIEW_EXPANSION_WEIGHT = 8;
 /** The maximum number of expression nodes that such references add. */
 const MAX_REPEATED_NODES = 1 << 18;
