@@ -6,7 +6,8 @@ export function flatMap<T, U>(items: readonly T[], map: (item: T, index: number)
   const all: U[] = [];
   for (let i = 0; i < items.length; i++) {
     const mapped = map(items[i] as T, i);
-    if (Array.isArray(mapped)) for (const each of mapped) all.push(each);
+    // With a loop here, V8 deoptimizes the function once for each item of a long list.
+    if (Array.isArray(mapped)) pushAll(all, mapped);
     else all.push(mapped as U);
   }
   return all;
