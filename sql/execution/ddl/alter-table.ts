@@ -4,6 +4,7 @@
  * table under a new id.
  */
 
+import type { ValueOrPromise } from '../../../base/index.ts';
 import {
   type ColumnInfo,
   DateTime,
@@ -146,9 +147,12 @@ export async function alterTable(context: DdlContext, node: ddl.AlterTable): Pro
   const skipped = new Set(node.actions.flatMap((action, i) => (draft.skipped.has(action) ? [i] : [])));
   const applying = { ...context, copiesAsMysql: mustCopyLikeMysql(context, node, change) };
   const log: BinlogStatementUpdater = (rows) =>
-    logAlteredTable(applying, { ...change, target: target ?? place, skipped, named: draft.namedIndexes, rows });
+    runDdlSteps(
+      context,
+      logAlteredTable(applying, { ...change, target: target ?? place, skipped, named: draft.namedIndexes, rows }),
+    );
   await yieldOrInterrupt(context.statement.evaluation);
-  log();
+  await log();
   if (resumed?.logged !== undefined) context.job?.setBinlogRewrite(resumed.logged);
   const order = resumed === undefined ? requestedOrder(context, node, change) : undefined;
   const { ids } = context.catalog;
@@ -188,7 +192,7 @@ async function validateAlteredTable(context: DdlContext, node: ddl.AlterTable, c
 }
 
 /** Updates the form in which the statement is written to the binlog. */
-type BinlogStatementUpdater = (rows?: AlteredTable['rows']) => void;
+type BinlogStatementUpdater = (rows?: AlteredTable['rows']) => ValueOrPromise<void>;
 
 function affectsPartitions(action: ddl.AlterTableAction): boolean {
   return isPartitionAction(action) || action.kind === 'exchange-partition';
@@ -264,7 +268,7 @@ async function applyTableChange(
     await context.catalog.reload();
     const current = currentTable(context, database, before.name);
     if (!isSameTable(current, before)) throw new TableIsChanging(NO_JOB);
-    if ((context.job?.binlogRewrite?.statements.length ?? 0) > 0) log(await inspectRows(context, before));
+    if ((context.job?.binlogRewrite?.statements.length ?? 0) > 0) await log(await inspectRows(context, before));
     if (mustCopy || needsTableCopy(before, after)) return alterByCopy(context, change, log, order);
     const rows = await alterInPlace(context, change);
     await finish();
@@ -392,7 +396,7 @@ async function alterByCopy(
     const rows = await (keys === undefined
       ? copyTable(context, { ...copy, rows: numbering.column && implicitPrimaryKey(before) })
       : copyRowsInKeyOrder(context, copy, keys));
-    if (numbering.hasGenerated) log('numbered');
+    if (numbering.hasGenerated) await log('numbered');
     await checkCopiedRows(context, { database, before, after });
     await changeSchema(context, async (schema) => {
       requireUnchanged(schema, before);

@@ -30,6 +30,7 @@ import {
   nowSeconds,
   qualify,
   requirePrivilege,
+  runDdlSteps,
   throwOrAddNote,
   writableDatabase,
 } from './ddl-context.ts';
@@ -93,8 +94,7 @@ export async function createProgram(context: DdlContext, node: ast.CreateProgram
     context.job?.setBinlogRewrite({ statements: [] });
     return;
   }
-  await yieldOrInterrupt(statement.evaluation);
-  checkBodyForReplicas(context, 'program');
+  await runDdlSteps(context, checkBodyForReplicas(context, 'program'));
   await yieldOrInterrupt(statement.evaluation);
   if (event !== undefined) logEventDefinition(context, event, definer);
   else logRoutineOrTrigger(context);
@@ -227,7 +227,7 @@ export function dropTriggersOf(schema: SchemaEdit, table: TableInfo): void {
 export async function alterProgram(context: DdlContext, node: ast.AlterProgram): Promise<void> {
   const { database, name } = qualify(context, node.name);
   const { changes, type: kind } = node;
-  checkBodyForReplicas(context, 'program');
+  await runDdlSteps(context, checkBodyForReplicas(context, 'program'));
   await changeSchema(context, (schema) => {
     const { info } = writableDatabase(schema, context, database);
     const program = findProgram(schema, database, kind, name);

@@ -89,7 +89,10 @@ function* newTable(
   let built: TableInfo = { ...defined, options };
   if (node.partitioning !== undefined) {
     checkMayHavePartitions(built);
-    built = { ...built, partitioning: buildPartitioning(context, node.partitioning, built, () => schema.allocateId()) };
+    built = {
+      ...built,
+      partitioning: yield* buildPartitioning(context, node.partitioning, built, () => schema.allocateId()),
+    };
   }
   yield;
   const table = validateForMysqlReplicas(

@@ -61,7 +61,7 @@ export async function createView(context: DdlContext, node: ddl.CreateView): Pro
     throw sqlErrors.viewNonupdCheck(database, name);
   }
   const columns = viewColumns(catalog, output, names);
-  checkBodyForReplicas(context, 'view');
+  await runDdlSteps(context, checkBodyForReplicas(context, 'view'));
   await changeSchema(context, (schema) => {
     const { info, tables } = writableDatabase(schema, context, database);
     const existing = tables.get(name);

@@ -1,5 +1,6 @@
 /** Normalizes the definitions of events for the binlog, and reports views and programs that a MySQL replica cannot create. */
 
+import type { Steps } from '../../../../base/index.ts';
 import { SqlError, sqlErrors } from '../../../../engine/index.ts';
 import type * as ast from '../../../../parser/index.ts';
 import { DdlTextEditor, isLiteralKind, treeNodes } from '../../../../parser/index.ts';
@@ -65,9 +66,11 @@ export function logRoutineOrTrigger({ job, statement }: DdlContext): void {
 }
 
 /** Reports a view or stored program whose body a MySQL replica would reject. */
-export function checkBodyForReplicas({ job, statement }: DdlContext, kind: 'view' | 'program'): void {
+export function* checkBodyForReplicas({ job, statement }: DdlContext, kind: 'view' | 'program'): Steps<void> {
   if (job === undefined) return;
+  yield;
   const refusal = mysqlBodyError(job.query, statement);
+  yield;
   if (refusal !== undefined) reportUnreplicable(statement, refusal);
   else reportUnreplicableOnNewer(statement, () => newerMysqlBodyError(job.query, statement.evaluation.sqlMode, kind));
 }

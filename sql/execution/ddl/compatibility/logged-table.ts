@@ -3,6 +3,7 @@
  * result. A statement that needs no change is logged as it was written.
  */
 
+import type { Steps } from '../../../../base/index.ts';
 import type { TableInfo } from '../../../../engine/index.ts';
 import type * as ddl from '../../../../parser/index.ts';
 import { DdlTextEditor, nodesOfKind, quoteIdentifier, quoteQualified } from '../../../../parser/index.ts';
@@ -249,13 +250,14 @@ export interface AlteredTable extends IndexChanges {
 }
 
 /** Normalizes ALTER TABLE, CREATE INDEX and DROP INDEX. It may be called again when more is known about the rows. */
-export function logAlteredTable(context: DdlContext, change: AlteredTable): void {
+export function* logAlteredTable(context: DdlContext, change: AlteredTable): Steps<void> {
   const { job } = context;
   if (job === undefined) return;
   const { database, before, skipped, rows } = change;
   const name = quoteQualified(database, before.name);
   const after = withResolvedForeignKeys(context, change.after);
   const editor = editorOf(context, job);
+  yield;
   const node = editor.statement;
   const actions = node.kind === 'alter-table' ? node.actions : [];
   const isUnlogged = (action: ddl.AlterTableAction, i: number): boolean =>
@@ -300,6 +302,7 @@ export function logAlteredTable(context: DdlContext, change: AlteredTable): void
     if (plan !== undefined) omitNotNull(editor, logged, plan);
     following.push(...deferred.map((text) => `ALTER TABLE ${target} ${text}`));
   }
+  yield;
   const usesClock = rows !== 'none' && dependsOnClock(before, after);
   const text = createdVectorIndex(node, name, after) ?? rewrittenAlterSql(editor, job.query, change);
   const statements = [

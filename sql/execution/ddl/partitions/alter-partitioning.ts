@@ -3,7 +3,7 @@
 import { type ColumnInfo, sqlErrors, type TableInfo } from '../../../../engine/index.ts';
 import type * as ddl from '../../../../parser/index.ts';
 import { partitionFunction } from '../../../schema/partition/partition-function.ts';
-import type { DdlContext } from '../ddl-context.ts';
+import { type DdlContext, runDdlSteps } from '../ddl-context.ts';
 import { withIndexScopes } from './index-scope.ts';
 import { buildPartitioning, checkPartitioning } from './partition-definition.ts';
 import { checkMayHavePartitions } from './partition-rules.ts';
@@ -25,7 +25,13 @@ export async function withPartitioning(
   const node = action?.kind === 'partition-by' ? action.partitioning : undefined;
   if (node === undefined) return withIndexScopes(context, after, after.partitioning && {});
   const scoped = withIndexScopes(context, after, node);
-  return { ...scoped, partitioning: buildPartitioning(context, node, scoped, () => NO_ID) };
+  return {
+    ...scoped,
+    partitioning: await runDdlSteps(
+      context,
+      buildPartitioning(context, node, scoped, () => NO_ID),
+    ),
+  };
 }
 
 /** Throws 1178, 1214, 1488, 1503, 1506 and 3855. */

@@ -3,7 +3,7 @@
  * are discarded, and rows are copied only if they may belong to another partition afterwards.
  */
 
-import type { TableId } from '../../../../base/index.ts';
+import { runToCompletion, type TableId } from '../../../../base/index.ts';
 import {
   type PartitionInfo,
   type PartitioningInfo,
@@ -97,7 +97,7 @@ function applyPartitionAction(
     if (definitions.some(({ subpartitions: { length } }) => length > 0 && length !== perPartition)) {
       throw perPartition === 0 ? sqlErrors.subpartition() : sqlErrors.addPartitionSubpart();
     }
-    return definitions.map((definition) => builder.partition(before, definition, perPartition));
+    return definitions.map((definition) => runToCompletion(builder.partition(before, definition, perPartition)));
   };
   switch (action.kind) {
     case 'add-partition': {

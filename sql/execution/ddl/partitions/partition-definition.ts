@@ -1,6 +1,6 @@
 /** Builds the partitioning metadata from a PARTITION BY clause, and validates it by MySQL's rules. */
 
-import type { TableId } from '../../../../base/index.ts';
+import { mapInSteps, mapSteps, type Steps, type TableId } from '../../../../base/index.ts';
 import {
   type ColumnInfo,
   columnAssigner,
@@ -37,12 +37,12 @@ import { checkPartitionColumns, checkPartitionFunction } from './partition-rules
 export const MAX_PARTITIONS = 8192;
 
 /** `nextId` allocates the id of a key range. Throws MySQL's errors for invalid definitions. */
-export function buildPartitioning(
+export function* buildPartitioning(
   context: DdlContext,
   node: ddl.Partitioning,
   table: TableInfo,
   nextId: () => number,
-): PartitioningInfo {
+): Steps<PartitioningInfo> {
   const builder = new PartitionBuilder(context, table, nextId);
   const rule = builder.rule(node.method);
   const byRange = rule.method === 'range' || rule.method === 'list';
@@ -68,7 +68,7 @@ export function buildPartitioning(
   }
   const partitions =
     definitions.length > 0
-      ? definitions.map((definition) => builder.partition(rule, definition, perPartition))
+      ? yield* mapSteps(definitions, (definition) => builder.partition(rule, definition, perPartition))
       : Array.from({ length: count }, (_, at) => builder.defaultPartition(`p${at}`));
   const partitioning: PartitioningInfo = {
     ...rule,
@@ -76,6 +76,7 @@ export function buildPartitioning(
     partitions,
     listing: declarationStyleOf(definitions.length > 0, node.count),
   };
+  yield;
   checkPartitioning(table, partitioning);
   return partitioning;
 }
@@ -139,7 +140,7 @@ export class PartitionBuilder {
     return { ...this.#buildPartitionPart(name), values: [], subpartitions: [] };
   }
 
-  partition(rule: PartitionRule, definition: ddl.PartitionDefinition, perPartition: number): PartitionInfo {
+  *partition(rule: PartitionRule, definition: ddl.PartitionDefinition, perPartition: number): Steps<PartitionInfo> {
     const { name } = definition.name;
     const { subpartitions: given } = definition;
     const subpartitions =
@@ -148,7 +149,7 @@ export class PartitionBuilder {
         : Array.from({ length: perPartition }, (_, at) => this.#buildPartitionPart(`${name}sp${at}`));
     return {
       ...this.#buildPartitionPart(name, definition.options),
-      values: this.#partitionValues(rule, definition),
+      values: yield* this.#partitionValues(rule, definition),
       subpartitions,
     };
   }
@@ -159,7 +160,10 @@ export class PartitionBuilder {
     return { id: this.#nextId() as TableId, name, comment, options: placed };
   }
 
-  #partitionValues(rule: PartitionRule, { name: { name }, values }: ddl.PartitionDefinition): readonly string[] {
+  *#partitionValues(
+    rule: PartitionRule,
+    { name: { name }, values }: ddl.PartitionDefinition,
+  ): Steps<readonly string[]> {
     const { method } = rule;
     const isRange = method === 'range';
     if (values === undefined) {
@@ -180,7 +184,7 @@ export class PartitionBuilder {
         return this.#partitionValue(value, rule, name, types[i]);
       });
     }
-    return values.values.map((value) => {
+    return yield* mapInSteps(values.values, (value) => {
       if (value === 'default') throw sqlErrors.notSupportedYet('DEFAULT partitions');
       if (types.length === 1 && value.kind === 'row') throw sqlErrors.rowSinglePartitionField();
       if (types.length === 1) return this.#partitionValue(value, rule, name, types[0]);
