@@ -22,7 +22,6 @@ import {
 import type { KeyCondition, KeyPoint, PartitionAccess } from '../../planning/plan/physical-plan.ts';
 import {
   compileValueFunction,
-  hasRepeatedValues,
   type PartitionSelector,
   partitionFunction,
   rangeOf,
@@ -96,7 +95,7 @@ function compileLevelPruner(
   count: number,
   condition: KeyCondition | undefined,
 ): SingleLevelPruner | undefined {
-  if (condition === undefined || table.partitioning?.isOutdated || hasRepeatedValues(partitionFunction(table)))
+  if (condition === undefined || table.partitioning?.isOutdated || partitionFunction(table).hasRepeatedValues)
     return undefined;
   const columns = chooser.offsets.map((offset) => table.columns[offset] as ColumnInfo);
   const isInValueOrder = chooser.rule.method === 'range';

@@ -57,6 +57,8 @@ export class PartitionFunction {
   readonly partitioning: PartitioningInfo;
   readonly partitions: PartitionSelector;
   readonly subpartitions: PartitionSelector | undefined;
+  /** Whether two values of a LIST are equal. Earlier releases compared some strings differently, and accepted that. */
+  readonly hasRepeatedValues: boolean;
   readonly #subpartitionsPerPartition: number;
   /** The offsets of the partition columns that are TIMESTAMPs. */
   readonly #timestampOffsets: readonly number[];
@@ -65,6 +67,8 @@ export class PartitionFunction {
     this.partitioning = partitioning;
     this.partitions = makeSelector(table, partitioning, partitioning.partitions);
     const { subpartitions: rule, partitions } = partitioning;
+    const valueCount = partitions.reduce((sum, { values }) => sum + values.length, 0);
+    this.hasRepeatedValues = partitioning.method === 'list' && this.partitions.listed.size < valueCount;
     this.#subpartitionsPerPartition = Math.max(1, partitions[0]?.subpartitions.length ?? 0);
     this.subpartitions = rule && makeSelector(table, rule, partitions[0]?.subpartitions ?? []);
     this.#timestampOffsets = this.offsets.filter((offset) => table.columns[offset]?.type.name === 'timestamp');
@@ -159,12 +163,6 @@ function makeSelector(table: TableInfo, rule: PartitionRule, parts: readonly Par
   }
   const bounds = parts.map(({ values = [] }) => boundKey(values, own));
   return { ...own, bounds, choose: (row) => rangeOf(bounds, keyOf(row)) };
-}
-
-/** Returns whether two values of a LIST are equal. Earlier releases compared some strings differently, and accepted that. */
-export function hasRepeatedValues({ partitioning, partitions: { rule, listed } }: PartitionFunction): boolean {
-  const count = partitioning.partitions.reduce((sum, { values }) => sum + values.length, 0);
-  return rule.method === 'list' && listed.size < count;
 }
 
 /** Returns the position of the range that contains the key, or -1 if it is above the last one. */

@@ -23,11 +23,7 @@ import type { Expression } from '../../../../parser/index.ts';
 import { expressionText } from '../../../planning/binder/expression-text.ts';
 import { bindRowExpression } from '../../../planning/binder/table-expression.ts';
 import { bindPartitionExpression } from '../../../schema/partition/partition-expression.ts';
-import {
-  hasRepeatedValues,
-  isUniqueAcrossPartitions,
-  partitionFunction,
-} from '../../../schema/partition/partition-function.ts';
+import { isUniqueAcrossPartitions, partitionFunction } from '../../../schema/partition/partition-function.ts';
 import { MAXVALUE, valueText } from '../../../schema/partition/partition-value.ts';
 import { type DdlContext, evaluateConstant } from '../ddl-context.ts';
 import { optionsWithPolicy } from '../placement-options.ts';
@@ -265,7 +261,7 @@ function checkValues(table: TableInfo, partitioning: PartitioningInfo): void {
   const compiled = partitionFunction({ ...table, partitioning });
   const { bounds } = compiled.partitions;
   if (bounds.some((bound, at) => at > 0 && bound <= (bounds[at - 1] as string))) throw sqlErrors.rangeNotIncreasing();
-  if (hasRepeatedValues(compiled)) throw sqlErrors.multipleDefConstInListPart();
+  if (compiled.hasRepeatedValues) throw sqlErrors.multipleDefConstInListPart();
 }
 
 /** Every local unique key must include all partition columns, because uniqueness is checked per partition. */
