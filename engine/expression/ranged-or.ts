@@ -41,9 +41,13 @@ export function compileOrAsIntervalSearch(or: CallExpression, compile: Compile):
   const isAllEqualities = bounded.size === written.length && bounds.every(({ isLow, isHigh }) => isLow && isHigh);
   if (bounded.size < MIN_INDEXED_DISJUNCTS || isAllEqualities) return undefined;
   const others = [...written.keys()].filter((side) => !bounded.has(side));
-  const compiledOthers = new Map(others.map((side) => [side, compile(written[side]!)]));
-  // The disjuncts are not evaluated in their written order, which would show in their errors and assignments.
-  if ([...compiledOthers.values()].some(({ quiet }) => !quiet)) return undefined;
+  const compiledOthers = new Map<number, CompiledNode>();
+  for (const side of others) {
+    const other = compile(written[side]!);
+    // The disjuncts are not evaluated in their written order, which would show in their errors and assignments.
+    if (!other.quiet) return undefined;
+    compiledOthers.set(side, other);
+  }
   const sides = written.map((disjunct, side) => compiledOthers.get(side) ?? compile(disjunct));
   if (sides.some(({ sequential }) => sequential)) return undefined;
   const column = compile(bounds[0]!.column);

@@ -14,7 +14,7 @@ import {
 } from '../../types/date-time-parse.ts';
 import type { Datum } from '../../types/datum.ts';
 import { Decimal } from '../../types/decimal.ts';
-import type { FieldType } from '../../types/field-type.ts';
+import type { FieldType, TypeClass } from '../../types/field-type.ts';
 import { parseTime, timeFromNumber } from '../../types/time-value.ts';
 import { fixedDecimalOperands } from '../cast/fixed-decimals.ts';
 import { castNode, castTo, convertToCollation } from '../cast/implicit-cast.ts';
@@ -264,9 +264,10 @@ function castOperandsTo(
 }
 
 function commonComparisonType(args: readonly Expression[], operation: string): ComparisonType {
-  const [first, ...rest] = args as [Expression, ...Expression[]];
+  const [first, rest] = [args[0]!, args.slice(1)];
   if (operation === 'between' && isYearColumn(first) && rest.every(isConvertibleToYear)) return 'year';
-  const classes = args.map((arg) => arg.type.class);
+  const classes: TypeClass[] = [];
+  for (const { type } of args) if (!classes.includes(type.class)) classes.push(type.class);
   if (operation === 'between' && classes.includes('json') && classes.some(isNumeric)) return 'real';
   // Two numbers that are no dates must not become equal because the third operand is a date.
   if (operation === 'between' && isNumeric(first.type.class) && classes.some(isTemporal)) {
@@ -416,7 +417,7 @@ const inList: FunctionDefinition = {
   maxArgs: Number.POSITIVE_INFINITY,
   traits: IMMUTABLE,
   resolve: (args, options) => {
-    const [value, ...items] = args as [Expression, ...Expression[]];
+    const [value, items] = [args[0]!, args.slice(1)];
     if (items.length === 1) return compareExpressions('=', value, items[0]!, options);
     if (isTemporal(value.type.class) && items.every(isRuntimeConstant)) checkTemporalOperands(args, options);
     const areAlike = args.every(({ type }) => isTextual(type.class)) || args.some(({ type }) => type.class === 'json');

@@ -151,7 +151,6 @@ export async function alterTable(context: DdlContext, node: ddl.AlterTable): Pro
       context,
       logAlteredTable(applying, { ...change, target: target ?? place, skipped, named: draft.namedIndexes, rows }),
     );
-  await yieldOrInterrupt(context.statement.evaluation);
   await log();
   if (resumed?.logged !== undefined) context.job?.setBinlogRewrite(resumed.logged);
   const order = resumed === undefined ? requestedOrder(context, node, change) : undefined;

@@ -256,6 +256,7 @@ export function* logAlteredTable(context: DdlContext, change: AlteredTable): Ste
   const { database, before, skipped, rows } = change;
   const name = quoteQualified(database, before.name);
   const after = withResolvedForeignKeys(context, change.after);
+  yield;
   const editor = editorOf(context, job);
   yield;
   const node = editor.statement;
