@@ -93,6 +93,9 @@ if (process.argv.includes('--list')) {
   process.exit(0);
 }
 const logs = mkdtempSync(join(tmpdir(), 'shoal-suites-'));
+/** The suites start thousands of processes, each of which would spend half a second on compiling the same code. */
+const compileCache = mkdtempSync(join(tmpdir(), 'shoal-compiled-'));
+process.on('exit', () => rmSync(compileCache, { recursive: true, force: true, maxRetries: 3 }));
 const deadlineMs = words[0] === 'ci' ? CI_LIMIT_MS : Number.POSITIVE_INFINITY;
 const children = new Set();
 const total = { passed: 0, failed: 0 };
@@ -133,7 +136,7 @@ async function run(suite) {
   // TEST_TIKV_DIR would move every cluster to TiKV, so only the suites that set it themselves get it.
   const options = {
     cwd: root,
-    env: { ...process.env, TEST_TIKV_DIR: undefined, ...env },
+    env: { ...process.env, TEST_TIKV_DIR: undefined, NODE_COMPILE_CACHE: compileCache, ...env },
     stdio: ['ignore', log, log],
     detached: true,
   };

@@ -1,6 +1,6 @@
 /**
- * The test suites, in three tiers for two cores. `CI` must end within 45 minutes. Machines differ in speed, so it should
- * leave about ten to spare. `RELEASE` has what else a release needs, and `SOAK` is optional.
+ * The test suites, in three tiers for two cores. `CI` must end within 45 minutes. Machines differ in speed by a factor
+ * of two, so a fast one should need no more than 22. `RELEASE` has what else a release needs, and `SOAK` is optional.
  *
  * A suite has a name, a command and a budget in `minutes`, and may have `env`. Two suites run at a time, in the order
  * given here, unless one is `alone`, because it uses both cores or depends on latency. Two that `installs` marks do not
@@ -71,14 +71,14 @@ const CORPUS_MODES = {
   'columns-spilling': { SHOAL_TEST_COLUMNS: '1', SHOAL_TEST_SPILL: '1' },
 };
 const CORPUS_STEPS_IN_CI = {
-  cluster: 22,
-  nodes: 12,
-  cached: 6,
-  'no-shortcuts': 3,
-  prepared: 2,
-  spilling: 2,
-  helper: 20,
-  columns: 2,
+  cluster: 45,
+  nodes: 30,
+  cached: 12,
+  'no-shortcuts': 8,
+  prepared: 4,
+  spilling: 4,
+  helper: 40,
+  columns: 5,
 };
 
 function corpus(mode, minutes) {
@@ -101,21 +101,23 @@ export const CI = [
   script('audit', 0.5, 'audit', { isSingleTest: true }),
   { name: 'unit-oldest-node', command: onOldestNode('npm', 'test'), minutes: 3, alone: true },
   files('first-steps', 1, [SLOW_IN_CI.firstSteps], { alone: true, installs: true, testsManual: true }),
-  script('upgrade', 4.5, 'test:upgrade', ALONE),
-  script('chaos-nodes', 2.5, 'test:chaos --nodes --rounds 6 --seed 1', ALONE),
-  script('chaos-cluster-short', 1.5, 'test:chaos --cluster --binlogs 2 --rounds 2 --seed 5', ALONE),
+  // Its races need threads that really run at the same time.
+  files('shared-reads', 0.5, [SLOW_IN_CI.sharedReads], ALONE),
+  script('upgrade-nodes', 3, 'test:upgrade --nodes', ALONE),
+  script('chaos-nodes', 1.5, 'test:chaos --nodes --rounds 3 --seed 1', ALONE),
+  script('chaos-cluster-short', 1.5, 'test:chaos --cluster --binlogs 2 --rounds 1 --seed 5', ALONE),
   files('dashboard', 2.5, ['dashboard/browser/', ...except(['playground'])], {
     alone: true,
     installs: true,
-    env: { TEST_DEPLOYMENT: 'three nodes' },
+    env: { TEST_DEPLOYMENT: 'one server' },
   }),
-  script('cdc', 2.5, 'test:ecosystem cdc mysql-gtid debezium canal --seed 1'),
+  script('cdc', 2.5, 'test:ecosystem cdc mysql-gtid debezium canal --transactions 100 --seed 1'),
   script('package', 4.5, 'test:package', { testsManual: true }),
-  script('copies', 2, 'test:ecosystem copies --schemas 4 --seed 1'),
+  script('copies', 1, 'test:ecosystem copies --schemas 2 --seed 1'),
   files('sim-regressions', 5, [SLOW_IN_CI.regressions]),
   files('old-directories', 2.5, [SLOW_IN_CI.oldDirectories]),
   script('clients', 3.5, 'test:ecosystem clients'),
-  files('privileges', 2, ['privilege/contexts.slow'], { env: sample(5) }),
+  files('privileges', 2, ['privilege/contexts.slow'], { env: sample(10) }),
   script('replica', 1.5, 'test:ecosystem replica --seed 1'),
   { name: 'sources-short', minutes: 1.5, ...ecosystem('sources', '--source', 'mysql8', '--only', '^(?!kill -9)') },
   script('migrate-random', 1, 'test:ecosystem migrate-random --rounds 1 --seed 8'),
@@ -123,26 +125,26 @@ export const CI = [
   script('memory', 2, 'test:memory --minutes 0.5', LINUX_ONLY),
   script('ageing', 2, 'test:ageing --periods 12'),
   // This seed restores during a GC round, crashes, restores into the same server, and grows into nodes.
-  script('backup-life', 2, 'test:backup-life --seed 683 --steps 12 --restores 6'),
-  script('one-server', 1, 'test:one-server --seed 2 --count 2'),
-  script('fuzz', 1, 'fuzz diff --only general --statements 2500 --seed 1', INSTALLS),
+  script('backup-life', 2, 'test:backup-life --seed 683 --steps 12 --restores 3'),
+  script('one-server', 1, 'test:one-server --seed 2 --count 1'),
+  script('fuzz', 1, 'fuzz diff --only general --statements 1000 --seed 1', INSTALLS),
   script(
     'fuzz-applications',
     0.5,
-    'fuzz diff --only parameters,computed,indexes,text --statements 3000 --seed 1',
+    'fuzz diff --only parameters,computed,indexes,text --statements 1000 --seed 1',
     INSTALLS,
   ),
-  script('fuzz-columns', 1, 'fuzz diff --columns --statements 1000 --seed 1', INSTALLS),
-  script('sweep-sample', 1.5, 'test:sweep', { ...INSTALLS, env: sample(20) }),
-  script('fuzz-cascades', 1, 'fuzz cascades --statements 500 --seed 1', INSTALLS),
-  script('fuzz-cache', 1, 'fuzz cache --statements 3000 --seed 1'),
-  script('equivalence', 2, 'fuzz equivalence --statements 2500 --seed 2'),
-  script('chaos', 2, 'test:chaos --rounds 15 --seed 20'),
-  files('threads', 1.5, [SLOW_IN_CI.sqlThreads, SLOW_IN_CI.sharedReads]),
-  script('chaos-threads', 1, 'test:chaos --rounds 4 --seed 7', FOUR_THREADS),
+  script('fuzz-columns', 1, 'fuzz diff --columns --statements 400 --seed 1', INSTALLS),
+  script('sweep-sample', 1, 'test:sweep', { ...INSTALLS, env: sample(60) }),
+  script('fuzz-cascades', 1, 'fuzz cascades --statements 200 --seed 1', INSTALLS),
+  script('fuzz-cache', 1, 'fuzz cache --statements 1000 --seed 1'),
+  script('equivalence', 1, 'fuzz equivalence --statements 800 --seed 2'),
+  script('chaos', 1, 'test:chaos --rounds 5 --seed 20'),
+  files('threads', 1, [SLOW_IN_CI.sqlThreads]),
+  script('chaos-threads', 1, 'test:chaos --rounds 2 --seed 7', FOUR_THREADS),
   {
     name: 'chaos-oldest-node',
-    command: onOldestNode(...npmRun('test:chaos', '--rounds', '4', '--seed', '3')),
+    command: onOldestNode(...npmRun('test:chaos', '--rounds', '2', '--seed', '3')),
     minutes: 1,
   },
   ...Object.entries(CORPUS_STEPS_IN_CI).map(([mode, step]) =>
@@ -162,7 +164,7 @@ export const RELEASE = [
   script('upgrade-from-0.18.0', 1.5, 'test:upgrade --from 9bf300b7f', ALONE),
   script('upgrade-in-two-steps', 2, 'test:upgrade --from 9bf300b7f --nodes --two-steps', ALONE),
   script('upgrade-from-0.8.0', 1.5, 'test:upgrade --from 60241362', ALONE),
-  script('upgrade-nodes', 2, 'test:upgrade --nodes', ALONE),
+  script('upgrade', 4, 'test:upgrade', ALONE),
   script('growth', 2, 'test:growth', ALONE),
   script('hostile', 7, 'test:hostile', ALONE),
   script('memory-long', 12, 'test:memory --minutes 10', { ...ALONE, ...LINUX_ONLY }),

@@ -8,7 +8,7 @@ import { startServer } from '../../../support/server-process.ts';
 
 const REPLICATION_LIMIT_MS = 180_000;
 
-export const DEPLOYMENTS = ['one server', 'three nodes'] as const;
+const DEPLOYMENTS = ['one server', 'three nodes'] as const;
 /** `TEST_DEPLOYMENT` selects one of them, for a short run. */
 export const SELECTED_DEPLOYMENTS = DEPLOYMENTS.filter((kind) => kind === (process.env['TEST_DEPLOYMENT'] ?? kind));
 

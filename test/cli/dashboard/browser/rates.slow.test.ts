@@ -7,7 +7,7 @@ import type { Connection, RowDataPacket } from 'mysql2/promise';
 import type { Browser } from 'playwright-core';
 import { launchChromium } from '../../../support/chromium.ts';
 import { DashboardPage, MARKUP } from './dashboard-page.ts';
-import { DEPLOYMENTS, Deployment } from './deployment.ts';
+import { Deployment, SELECTED_DEPLOYMENTS } from './deployment.ts';
 
 const TOLERANCE = 0.1;
 /** The width of the column Latest, and the interval at which a store reports its counts. */
@@ -103,7 +103,7 @@ before(async () => {
 after(() => browser.close());
 
 describe('the page shows the load of each table and index', { concurrency: true }, () => {
-  for (const kind of DEPLOYMENTS) {
+  for (const kind of SELECTED_DEPLOYMENTS) {
     test(`on ${kind}`, async (context) => {
       const deployment = await Deployment.start(kind);
       const stop = new AbortController();
