@@ -1,6 +1,13 @@
 /** Scans all records of a table, partition by partition. */
 
-import type { Key, KeyRange, KvPair, TableId, ValueOrPromise } from '../../../base/index.ts';
+import {
+  type Key,
+  type KeyRange,
+  type KvPair,
+  partitionPoint,
+  type TableId,
+  type ValueOrPromise,
+} from '../../../base/index.ts';
 import {
   type EvaluationContext,
   physicalIds,
@@ -53,10 +60,10 @@ export function recordsInKeyOrder(
   const first = ranges[0] as KeyRange;
   if (ranges.length === 1) return { reader, range: first };
   const scan: Reader['scan'] = ({ start, end }, options) => {
-    const rest = ranges
-      .filter((range) => range.end === undefined || range.end > start)
-      .map((range) => (range.start < start ? { start, end: range.end } : range))
-      .filter((range) => end === undefined || range.start < end);
+    const from = partitionPoint(0, ranges.length, (at) => ranges[at]!.end !== undefined && ranges[at]!.end <= start);
+    const to = partitionPoint(from, ranges.length, (at) => end === undefined || ranges[at]!.start < end);
+    const rest = ranges.slice(from, to);
+    if (rest[0] !== undefined && rest[0].start < start) rest[0] = { start, end: rest[0].end };
     return new RangesScanner(reader, rest, options);
   };
   const joined: Reader = { get: (key) => reader.get(key), batchGet: (keys) => reader.batchGet(keys), scan };
