@@ -117,7 +117,7 @@ const SUBQUERIES: readonly Shape[] = [
   linear('huge UNION', 25_000, (n) => list(n, 'SELECT a FROM t WHERE a = #', ' UNION ALL ')),
   linear(
     'joins in a CTE',
-    200,
+    600,
     (n) =>
       `WITH c AS (${list(n, `SELECT # ${joined(9, 'JOIN o t§ ON t§.a = t0.a')}`, ' UNION ALL ')}) SELECT 1 FROM c, c d LIMIT 1`,
   ),

@@ -5,8 +5,7 @@
 
 import type { Steps } from '../../../base/index.ts';
 import type { Hint, QueryBody, QueryExpression, Select } from '../../../parser/index.ts';
-import { estimateAhead } from '../optimizer/cost.ts';
-import { buildPhysical } from '../optimizer/physical-builder.ts';
+import { buildPhysical, prepareBuild } from '../optimizer/physical-builder.ts';
 import type { BuildContext } from '../optimizer/physical-inner.ts';
 import { pushDown } from '../optimizer/push-down.ts';
 import { hasSubqueries, optimize, rewriteSubqueries } from '../optimizer/rules/optimize.ts';
@@ -100,7 +99,13 @@ const identityRewrite = (plan: PhysicalPlan): PhysicalPlan => plan;
 /** Optimises a bound plan and its initial subqueries. */
 export function* planLogical(logical: LogicalPlan, context: BindContext): Steps<PreparedPlan> {
   const ctes = new Map<CteDefinition, PhysicalPlan>();
-  const build = { optimizer: context, ctes, outer: new Map<number, number>(), build: buildPhysical };
+  const build = {
+    optimizer: context,
+    ctes,
+    optimizedCtes: new Map(),
+    outer: new Map<number, number>(),
+    build: buildPhysical,
+  };
   // The stores have only English month and day names, so other locales disable pushdown.
   const { environment } = context;
   const stores = environment.pushDown;
@@ -130,7 +135,7 @@ function* optimizeToPhysicalPlan(
   const options = { trace, kinds };
   const rewritten = hasSubqueries(kinds) ? yield* rewriteSubqueries(ordered, context, options) : ordered;
   const optimized = yield* optimize(rewritten, context, options);
-  if (!context.expansion.isSmall) yield* estimateAhead(optimized);
+  if (!context.expansion.isSmall) yield* prepareBuild(optimized, build);
   yield;
   const built = buildPhysical(optimized, build);
   yield;

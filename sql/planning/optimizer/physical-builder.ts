@@ -1,21 +1,23 @@
 /** Converts a logical plan to a physical plan, bottom-up. A Sort is eliminated if an index provides its order. */
 
-import { runToCompletion } from '../../../base/index.ts';
+import { pushAll, runToCompletion, type Steps } from '../../../base/index.ts';
 import { jsonEqualityKey } from '../../../engine/index.ts';
-import type {
-  CteDefinition,
-  DataSource,
-  Limit,
-  LogicalPlan,
-  PlanColumn,
-  Sort,
-  SortItem,
-  WindowPlan,
+import {
+  type CteDefinition,
+  childrenOf,
+  type DataSource,
+  type Limit,
+  type LogicalPlan,
+  type PlanColumn,
+  type Sort,
+  type SortItem,
+  type WindowPlan,
 } from '../plan/logical-plan.ts';
 import type { PhysicalPlan } from '../plan/physical-plan.ts';
 import { select } from '../plan/plan-builders.ts';
 import { addedColumns, firstSource, isPipeline, mapOwnExpressions } from '../plan/plan-walk.ts';
 import { estimateRows, rowGoalOf } from './cardinality.ts';
+import { estimateAhead } from './cost.ts';
 import { limitBeforeJoins, sortBeforeJoins } from './late-joins.ts';
 import { minMaxRowsPlan } from './min-max.ts';
 import { withQueryRowFirst } from './nearest-join.ts';
@@ -119,10 +121,34 @@ function ctePlan(definition: CteDefinition, context: BuildContext): PhysicalPlan
   if (definition.plan === undefined) return undefined;
   const known = context.ctes.get(definition);
   if (known !== undefined) return known;
-  const needed = definition.neededRows === undefined ? [] : [definition.neededRows];
-  const built = buildPhysical(runToCompletion(optimize(select(definition.plan, needed), context.optimizer)), context);
+  const optimized =
+    context.optimizedCtes.get(definition) ?? runToCompletion(optimizeCte(definition.plan, definition, context));
+  const built = buildPhysical(optimized, context);
   context.ctes.set(definition, built);
   return built;
+}
+
+function optimizeCte(plan: LogicalPlan, { neededRows }: CteDefinition, context: BuildContext): Steps<LogicalPlan> {
+  return optimize(select(plan, neededRows === undefined ? [] : [neededRows]), context.optimizer);
+}
+
+/**
+ * Does in steps what building `optimized` would do at once: it optimizes the shared CTEs, and estimates all costs. A CTE
+ * comes after a plan that reads it, which may restrict its rows.
+ */
+export function* prepareBuild(optimized: LogicalPlan, context: BuildContext): Steps<void> {
+  yield* estimateAhead(optimized);
+  // The list grows during the loop.
+  const nodes = [optimized];
+  for (const node of nodes) {
+    pushAll(nodes, childrenOf(node));
+    const definition = node.kind === 'cte-reference' ? node.definition : undefined;
+    if (definition?.plan === undefined || context.optimizedCtes.has(definition)) continue;
+    const plan = yield* optimizeCte(definition.plan, definition, context);
+    context.optimizedCtes.set(definition, plan);
+    yield* estimateAhead(plan);
+    nodes.push(plan);
+  }
 }
 
 /* ------------------------------------------------------------------ order */

@@ -16,6 +16,7 @@ export interface BuildContext {
   readonly optimizer: OptimizerContext;
   /** Each common table expression is planned once. */
   readonly ctes: Map<CteDefinition, PhysicalPlan>;
+  readonly optimizedCtes: Map<CteDefinition, LogicalPlan>;
   readonly outer: OuterColumnSlots;
   /** Builds an input. It is passed in, so that the files of the builder form no import cycle. */
   build(plan: LogicalPlan, context: BuildContext): PhysicalPlan;
