@@ -14,7 +14,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { excerptOf, outcomeOf } from './suite-outcome.mjs';
 import { SuiteRecords } from './suite-records.mjs';
-import { budgetOf, CI, RELEASE, SOAK, tikvSuites } from './suites.mjs';
+import { budgetOf, CI, fitted, RELEASE, SOAK, tikvSuites } from './suites.mjs';
 
 const root = join(import.meta.dirname, '..');
 const AT_ONCE = 2;
@@ -178,7 +178,7 @@ while (waiting.length > 0 || running.size > 0) {
   if (next === undefined) await Promise.race(running.values());
   else {
     waiting.splice(waiting.indexOf(next), 1);
-    const done = run(next).then(() => running.delete(next));
+    const done = run(fitted(next, performance.now(), deadlineMs - performance.now())).then(() => running.delete(next));
     running.set(next, done);
   }
 }

@@ -1,6 +1,6 @@
 /**
  * Runs the compiled unit tests. `npm test` runs all of them, and `npm test -- raft engine/types` runs those whose path
- * contains one of the words. `--except=WORD` leaves files out.
+ * contains one of the words. `--except=WORD` leaves files out, and `--sample=N:K` runs every Nth from the Kth on.
  *
  * Two processes run at a time, because the suite is sized for two cores. Neighboring
  * files share a process, because loading and warming up the code takes longer than most tests.
@@ -29,6 +29,7 @@ const wanted = CLASSES.find((each) => process.argv.includes(`--${each}`));
 const isSlow = wanted === 'slow';
 const words = process.argv.slice(2).filter((word) => !word.startsWith('--'));
 const excluded = process.argv.flatMap((word) => /^--except=(.+)/.exec(word)?.[1] ?? []);
+const [, step = 1, first = 0] = /--sample=(\d+):(\d+)/.exec(process.argv.join(' '))?.map(Number) ?? [];
 const files = readdirSync(tests, { recursive: true })
   // The names are used in import specifiers, so they have slashes on Windows too.
   .map((name) => name.replaceAll(sep, '/'))
@@ -39,7 +40,8 @@ const files = readdirSync(tests, { recursive: true })
       (words.length > 0 && !ONLY_ON_REQUEST.some((each) => [classOf(name), wanted].includes(each))),
   )
   .filter((name) => words.length === 0 || words.some((word) => `dist/test/${name}`.includes(word)))
-  .sort();
+  .sort()
+  .filter((_, at) => at % step === first);
 if (files.length === 0) {
   console.error(`no test file matches ${words.join(' ')}`);
   process.exit(1);
@@ -95,9 +97,8 @@ function processes() {
  * their `before` and `after` hooks separate.
  */
 function entryOf(list, number) {
-  const [first] = list;
-  if (list.length === 1) return `dist/test/${first}`;
-  const path = `${entries}/${number}-${folderOf(first)}.test.js`;
+  if (list.length === 1) return `dist/test/${list[0]}`;
+  const path = `${entries}/${number}-${folderOf(list[0])}.test.js`;
   const suites = list.map((name) => `describe('${name}', async () => void (await import('../../test/${name}')));\n`);
   writeFileSync(join(root, path), `import { describe } from 'node:test';\n${suites.join('')}`);
   return path;

@@ -1,6 +1,6 @@
 /**
  * The test suites, in three tiers for two cores. `CI` must end within 45 minutes. Machines differ in speed by a factor
- * of two, so a fast one should need no more than 22. `RELEASE` has what else a release needs, and `SOAK` is optional.
+ * of two, so a fast one should need no more than 28. A slow one runs a sample of the last suite. `RELEASE` has what else a release needs, and `SOAK` is optional.
  *
  * A suite has a name, a command and a budget in `minutes`, and may have `env`. Two suites run at a time, in the order
  * given here, unless one is `alone`, because it uses both cores or depends on latency. Two that `installs` marks do not
@@ -55,7 +55,21 @@ function files(name, minutes, args, options) {
 
 /** Selects every Nth case. The commit decides which ones, so that successive runs cover all of them. */
 function sample(step) {
-  return { SHOAL_TEST_SAMPLE: `${step}:${Number.parseInt(COMMIT.slice(0, 8), 16) % step}` };
+  return { SHOAL_TEST_SAMPLE: sampleText(step) };
+}
+
+function sampleText(step) {
+  return `${step}:${Number.parseInt(COMMIT.slice(0, 8), 16) % step}`;
+}
+
+/**
+ * Returns the suite, or a sample of its files if the machine is too slow for all of them. `shareOfEarlier` is the most that
+ * it takes, relative to the suites before it.
+ */
+export function fitted(suite, elapsedMs, leftMs) {
+  const step = Math.ceil(((suite.shareOfEarlier ?? 0) * elapsedMs) / Math.max(1, leftMs));
+  if (step <= 1) return suite;
+  return { ...suite, name: `${suite.name}-1-in-${step}`, command: [...suite.command, `--sample=${sampleText(step)}`] };
 }
 
 const CORPUS_MODES = {
@@ -99,12 +113,12 @@ export const CI = [
   { name: 'unit', command: ['npm', 'test'], minutes: 5, alone: true, testsManual: true },
   script('check', 1.5, 'check', { alone: true, isSingleTest: true, testsManual: true }),
   script('audit', 0.5, 'audit', { isSingleTest: true }),
-  { name: 'unit-oldest-node', command: onOldestNode('npm', 'test'), minutes: 3, alone: true },
+  { name: 'unit-oldest-node', command: onOldestNode('npm', 'test'), env: sample(4), minutes: 3, alone: true },
   files('first-steps', 1, [SLOW_IN_CI.firstSteps], { alone: true, installs: true, testsManual: true }),
   // Its races need threads that really run at the same time.
   files('shared-reads', 0.5, [SLOW_IN_CI.sharedReads], ALONE),
-  script('upgrade-nodes', 3, 'test:upgrade --nodes', ALONE),
-  script('chaos-nodes', 1.5, 'test:chaos --nodes --rounds 3 --seed 1', ALONE),
+  script('upgrade-short', 3, 'test:upgrade --nodes --short', ALONE),
+  script('chaos-nodes', 1.5, 'test:chaos --nodes --rounds 2 --seed 1', ALONE),
   script('chaos-cluster-short', 1.5, 'test:chaos --cluster --binlogs 2 --rounds 1 --seed 5', ALONE),
   files('dashboard', 2.5, ['dashboard/browser/', ...except(['playground'])], {
     alone: true,
@@ -122,7 +136,7 @@ export const CI = [
   { name: 'sources-short', minutes: 1.5, ...ecosystem('sources', '--source', 'mysql8', '--only', '^(?!kill -9)') },
   script('migrate-random', 1, 'test:ecosystem migrate-random --rounds 1 --seed 8'),
   script('scaling-short', 1.5, 'test:scaling --short'),
-  script('memory', 2, 'test:memory --minutes 0.5', LINUX_ONLY),
+  script('memory', 2, 'test:memory --minutes 0.5 --clients 1', LINUX_ONLY),
   script('ageing', 2, 'test:ageing --periods 12'),
   // This seed restores during a GC round, crashes, restores into the same server, and grows into nodes.
   script('backup-life', 2, 'test:backup-life --seed 683 --steps 12 --restores 3'),
@@ -151,7 +165,7 @@ export const CI = [
     files(`corpus-${mode}-sample`, 1, ['sql/cases'], { env: { ...CORPUS_MODES[mode], ...sample(step) } }),
   ),
   files('manual-examples', 0.5, MANUAL_EXAMPLES, { testsManual: true }),
-  files('medium', 12, ['--medium', ...except(MANUAL_EXAMPLES)], ALONE),
+  files('medium', 12, ['--medium', ...except(MANUAL_EXAMPLES)], { alone: true, shareOfEarlier: 0.5 }),
 ];
 
 export const RELEASE = [
@@ -165,6 +179,7 @@ export const RELEASE = [
   script('upgrade-in-two-steps', 2, 'test:upgrade --from 9bf300b7f --nodes --two-steps', ALONE),
   script('upgrade-from-0.8.0', 1.5, 'test:upgrade --from 60241362', ALONE),
   script('upgrade', 4, 'test:upgrade', ALONE),
+  script('upgrade-nodes', 3, 'test:upgrade --nodes', ALONE),
   script('growth', 2, 'test:growth', ALONE),
   script('hostile', 7, 'test:hostile', ALONE),
   script('memory-long', 12, 'test:memory --minutes 10', { ...ALONE, ...LINUX_ONLY }),

@@ -10,7 +10,7 @@ import { test } from 'node:test';
 const load = (name: string) => import(new URL(`../../../scripts/${name}`, import.meta.url).href);
 const { outcomeOf } = await load('suite-outcome.mjs');
 const { SuiteRecords } = await load('suite-records.mjs');
-const { CI, RELEASE, SOAK, budgetOf } = await load('suites.mjs');
+const { CI, RELEASE, SOAK, budgetOf, fitted } = await load('suites.mjs');
 
 test('a suite that passes no test fails, although it exits with 0', () => {
   for (const output of ['', 'cannot be built\n0 passed, 0 failed\n', '# pass 0\n# fail 0\n'])
@@ -57,11 +57,20 @@ test('a pass is kept until the suite fails or a file changes that it tests', (t)
   assert.equal(new SuiteRecords(root).passOf(examples), undefined);
 });
 
-test('the budgets of the release tier add up to 126 minutes, and no suite repeats another', () => {
-  assert.equal(budgetOf(RELEASE), 126);
+test('the budgets of the release tier add up to 129 minutes, and no suite repeats another', () => {
+  assert.equal(budgetOf(RELEASE), 129);
   const all = [...CI, ...RELEASE, ...SOAK];
   assert.equal(new Set(all.map(({ name }) => name)).size, all.length);
   assert.equal(new Set(all.map(({ command, env }) => JSON.stringify([command, env]))).size, all.length);
+});
+
+test('only the last suite of CI is sampled, and only if it would not end in time', () => {
+  const medium = CI.at(-1);
+  assert.equal(fitted(medium, 1500, 1170), medium);
+  assert.equal(fitted(medium, 9000, Number.POSITIVE_INFINITY), medium);
+  assert.match(fitted(medium, 2000, 670).command.at(-1), /^--sample=2:[01]$/);
+  assert.equal(fitted(medium, 2400, 270).name, 'medium-1-in-5');
+  for (const suite of CI.slice(0, -1)) assert.equal(fitted(suite, 2600, 70), suite);
 });
 
 test('the random suites of CI have fixed seeds', () => {

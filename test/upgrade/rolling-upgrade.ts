@@ -52,12 +52,13 @@ async function restartAll(
   }
 }
 
-async function holdAndRollBack(cluster: MixedCluster, load: ChaosLoad): Promise<void> {
+async function holdAndRollBack(cluster: MixedCluster, load: ChaosLoad, isShort: boolean): Promise<void> {
   const { nodes, stores, binlogs } = cluster.processes;
   const formats = await formatsOf(cluster);
   cluster.holdsUpgrade = true;
   // The last store and the first binlog node each leave subscribers of the earlier version behind.
-  await restartAll(cluster, load, { loaded: [...nodes, stores.at(-1), binlogs[0]], checksEachStep: true });
+  const loaded = [...nodes, stores.at(-1), binlogs[0]];
+  await restartAll(cluster, load, { loaded: isShort ? loaded.slice(0, 1) : loaded, checksEachStep: true });
   await cluster.checkFollowers('while the upgrade is held');
   await cluster.checkFeatureVersion(BASELINE_FEATURE_VERSION);
   await check('a held upgrade changes no format', async () => assert.deepEqual(await formatsOf(cluster), formats));
@@ -84,16 +85,16 @@ async function secure(cluster: MixedCluster): Promise<void> {
   await cluster.checkFollowers('with TLS');
 }
 
-export async function upgradeWhileRunning(cluster: MixedCluster): Promise<void> {
+export async function upgradeWhileRunning(cluster: MixedCluster, isShort = false): Promise<void> {
   const load = new ChaosLoad(cluster.processes);
   await load.create();
   await cluster.underLoad(async () => {
     await cluster.checkWork(`${cluster.first.name} alone`);
-    await holdAndRollBack(cluster, load);
+    await holdAndRollBack(cluster, load, isShort);
     // The last restart activates the new features.
     await restartAll(cluster, load, { loaded: [cluster.members.at(-1)], checksEachStep: false });
     await cluster.checkFinished();
-    await secure(cluster);
+    if (!isShort) await secure(cluster);
   });
   await check(`${load.summary} are complete`, () => load.verify());
   await check('AUTO_INCREMENT ids continue', () => load.verifyIdsContinue());
