@@ -55,6 +55,8 @@ export class OuterValueDomain {
   readonly #guardConditions: readonly Expression[];
   readonly #context: OptimizerContext;
   #bufferCte: CteDefinition | undefined;
+  /** Each branch of a UNION scans the domain, and finding its keys reads all branches. Empty if there is no domain. */
+  #keys: readonly Expression[] | undefined;
 
   /** Only the outer rows that pass the `guards` run the subquery. */
   constructor(apply: Apply, guards: readonly Expression[], context: OptimizerContext) {
@@ -67,8 +69,8 @@ export class OuterValueDomain {
   /** Returns the domain with new uids, or undefined if it cannot be computed. */
   scan(): OuterValueScan | undefined {
     const context = this.#context;
-    const keys = this.#domainKeys();
-    if (keys === undefined || keys.length === 0 || context.locksRows) return undefined;
+    const keys = (this.#keys ??= this.#domainKeys());
+    if (keys.length === 0 || context.locksRows) return undefined;
     const source = smallestSource(this.#applyNode.left, [...keys, ...this.#guardConditions]);
     const [original, copy] = isCheapToRepeat(source)
       ? [source, withNewUids(source, () => context.nextUid())]
@@ -87,7 +89,7 @@ export class OuterValueDomain {
   }
 
   /** Returns the outer columns, and further keys that separate the equal values which the subquery can tell apart. */
-  #domainKeys(): readonly Expression[] | undefined {
+  #domainKeys(): readonly Expression[] {
     const { left, right, mode } = this.#applyNode;
     const expressions = [...applyModeExpressions(mode), ...[...nodesOf(right)].flatMap(expressionsOf)];
     const read = columnUidsOfAll(expressions);
@@ -96,7 +98,7 @@ export class OuterValueDomain {
       if (!read.has(column.uid)) continue;
       const key = columnOf(column);
       const typeClass = key.type.class;
-      if (typeClass === 'json') return undefined;
+      if (typeClass === 'json') return [];
       keys.push(key);
       // Two members can have the same text, by which they are compared.
       if (typeClass === 'enum' || typeClass === 'set') keys.push(resolveCast(key, fieldTypes.bigint()));

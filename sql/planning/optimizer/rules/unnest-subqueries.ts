@@ -3,6 +3,7 @@
  * row. It runs after predicate pushdown, when the number of outer rows can be estimated. `../decorrelation/` builds the joins.
  */
 
+import type { Steps } from '../../../../base/index.ts';
 import type { Expression } from '../../../../engine/index.ts';
 import { columnOf, isVolatile, readsAnyColumn, uidsOf } from '../../plan/expressions.ts';
 import { type Apply, childrenOf, type LogicalPlan, type Projection, type SortItem } from '../../plan/logical-plan.ts';
@@ -13,6 +14,7 @@ import {
   hasVolatileCalls,
   isCorrelated,
   mapChildren,
+  mapChildrenInSteps,
   nodesOf,
   sourcesOf,
   withLeft,
@@ -20,6 +22,7 @@ import {
 import { isSafeToSpeculate } from '../../plan/speculation.ts';
 import { usesColumnar } from '../access-path.ts';
 import { estimateRows } from '../cardinality.ts';
+import { estimateAhead } from '../cost.ts';
 import { HASH_PROBE_COST } from '../cost-units.ts';
 import { isSorted } from '../decorrelation/flattener.ts';
 import { type ResultUse, subqueryJoins, type UnnestedSubquery } from '../decorrelation/subquery-joins.ts';
@@ -30,7 +33,7 @@ import { findLookup } from '../physical-index-join.ts';
 import { addedJoinCost, costPerExecution, limitEarlyStopEstimate, remoteCostPerExecution } from '../subquery-cost.ts';
 import { pruneColumns } from './column-pruning.ts';
 import { findMarkColumnUse } from './decorrelate.ts';
-import { reorderJoins } from './join-reorder.ts';
+import { reorderJoinsInSteps } from './join-reorder.ts';
 import { pushDownPredicates } from './predicate-pushdown.ts';
 
 /** Joins could not save the time that it takes to plan them if all runs together cost less than this. */
@@ -46,12 +49,12 @@ const MIN_ASSUMED_SUBQUERY_RUNS = 20;
 type FractionOfRowsRead = () => number;
 const ALL_ROWS: FractionOfRowsRead = () => 1;
 
-export function unnestSubqueries(plan: LogicalPlan, context: OptimizerContext): LogicalPlan {
+export function* unnestSubqueries(plan: LogicalPlan, context: OptimizerContext): Steps<LogicalPlan> {
   if (!hasUnnestCandidate(plan)) return plan;
   // Pruning removes the subqueries that nothing reads, which it could not do with their joins.
   const pruned = withAllColumnsRead(pruneColumns(plan));
   const unnester = new Unnester(pruned, context);
-  const unnested = unnester.visit(pruned, ALL_ROWS);
+  const unnested = yield* unnester.visit(pruned, ALL_ROWS);
   return unnester.hasChanged ? pushDownPredicates(unnested) : plan;
 }
 
@@ -76,38 +79,45 @@ class Unnester {
     this.#context = context;
   }
 
-  visit(plan: LogicalPlan, share: FractionOfRowsRead): LogicalPlan {
-    if (plan.kind === 'apply') return this.#visitApply(plan, [], share);
+  *visit(plan: LogicalPlan, share: FractionOfRowsRead): Steps<LogicalPlan> {
+    if (plan.kind === 'apply') return yield* this.#visitApply(plan, [], share);
     if (plan.kind === 'selection' && plan.child.kind === 'apply' && plan.isFixed !== true)
-      return this.#visitApply(plan.child, plan.conditions, share);
+      return yield* this.#visitApply(plan.child, plan.conditions, share);
     const below = plan.kind === 'limit' ? () => limitEarlyStopEstimate(plan)?.share ?? 1 : share;
-    return mapChildren(plan, (child) => this.visit(child, below));
+    return yield* mapChildrenInSteps(plan, (child) => this.visit(child, below));
   }
 
   /** `filters` are the conditions directly above the subquery. */
-  #visitApply(original: Apply, filters: readonly Expression[], share: FractionOfRowsRead): LogicalPlan {
-    const plan = withLeft(original, this.visit(original.left, share));
+  *#visitApply(original: Apply, filters: readonly Expression[], share: FractionOfRowsRead): Steps<LogicalPlan> {
+    const plan = withLeft(original, yield* this.visit(original.left, share));
     const joined =
-      this.#attempts < MAX_ATTEMPTS && mayBecomeJoin(plan) ? this.#unnestIfCheaper(plan, filters, share) : undefined;
-    if (joined === undefined) return select({ ...plan, right: this.visit(plan.right, ALL_ROWS) }, filters);
+      this.#attempts < MAX_ATTEMPTS && mayBecomeJoin(plan)
+        ? yield* this.#unnestIfCheaper(plan, filters, share)
+        : undefined;
+    if (joined === undefined) return select({ ...plan, right: yield* this.visit(plan.right, ALL_ROWS) }, filters);
     this.hasChanged = true;
     return sort(joined, requiredOrder(plan) ?? []);
   }
 
-  #unnestIfCheaper(plan: Apply, filters: readonly Expression[], share: FractionOfRowsRead): LogicalPlan | undefined {
+  *#unnestIfCheaper(
+    plan: Apply,
+    filters: readonly Expression[],
+    share: FractionOfRowsRead,
+  ): Steps<LogicalPlan | undefined> {
     const asking = Math.max(1, estimateRows(plan.left) * share());
-    const repeatedCost = this.#perRowExecutionCost(plan, asking);
+    const repeatedCost = yield* this.#perRowExecutionCost(plan, asking);
     if (repeatedCost < MIN_COST_TO_UNNEST || (repeatedCost < MIN_TOP_N_UNNEST_COST && isIndexedLimit(plan.right)))
       return undefined;
     this.#attempts++;
+    yield;
     const unnested = subqueryJoins(plan, this.#resultUseOf(plan, filters), this.#context);
     if (unnested === undefined) return undefined;
     // A statement locks what it reads, so it does not give up lookups for a scan.
     const needsLookups = this.#context.locksRows && readsByIndex(plan.right);
     let [rows, cost] = [unnested.outerRows, 0];
     for (const { type, right, conditions } of unnested.joins) {
-      const inner = this.visit(pushDownPredicates(right), ALL_ROWS);
-      const planned = join(type, rows, reorderJoins(pushDownPredicates(inner)), conditions);
+      const inner = yield* this.visit(pushDownPredicates(right), ALL_ROWS);
+      const planned = join(type, rows, yield* withJoinOrder(pushDownPredicates(inner)), conditions);
       if (needsLookups && findLookup(planned) === undefined) return undefined;
       cost += addedJoinCost(planned, asking);
       rows = join(type, rows, inner, conditions);
@@ -122,9 +132,9 @@ class Unnester {
   }
 
   /** Returns the cost of keeping the Apply. */
-  #perRowExecutionCost(plan: Apply, asking: number): number {
+  *#perRowExecutionCost(plan: Apply, asking: number): Steps<number> {
     const isColumnar = sourcesOf(plan.right).some(usesColumnar);
-    const cost = costPerExecution({ ...plan, right: reorderJoins(plan.right) });
+    const cost = costPerExecution({ ...plan, right: yield* withJoinOrder(plan.right) });
     if (!isCorrelated(plan)) {
       // The row engine hashes an uncorrelated IN, but its operator would interrupt a columnar pipeline.
       return isColumnar ? 2 * cost + (asking + estimateRows(plan.right)) * HASH_PROBE_COST : 0;
@@ -141,6 +151,13 @@ class Unnester {
     this.#conditionUids ??= columnsUsedOnlyAsConditions(this.#root);
     return this.#conditionUids.has(mark) ? 'condition' : 'value';
   }
+}
+
+/** Orders the joins of a plan whose cost is needed next. */
+function* withJoinOrder(plan: LogicalPlan): Steps<LogicalPlan> {
+  const ordered = yield* reorderJoinsInSteps(plan);
+  yield* estimateAhead(ordered);
+  return ordered;
 }
 
 function readsByIndex(plan: LogicalPlan): boolean {
