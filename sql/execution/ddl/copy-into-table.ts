@@ -4,8 +4,8 @@
  * and those of a statement with IGNORE or REPLACE.
  */
 
-import { runToCompletion } from '../../../base/index.ts';
-import type { TableInfo } from '../../../engine/index.ts';
+import { runInSlices, type Steps } from '../../../base/index.ts';
+import { type TableInfo, yieldOrInterrupt } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
 import { type CreateTableSelect, plainColumn } from '../../../parser/index.ts';
 import type { Storage } from '../../../tikv-lite/index.ts';
@@ -58,7 +58,7 @@ export async function copyIntoTable(
   const stored = isHidden ? catalog.snapshot().withTable(database, ingested?.table ?? info) : catalog.snapshot();
   const environment: PlanEnvironment = { ...origin.environment, catalog: origin.view?.over(stored) ?? stored };
   const insert = buildInsertAst(table, columns, select, origin.view?.targetName);
-  const plan = planInsert(insert, environment, catalog, ingested);
+  const plan = await planInsert(insert, { ...origin, environment }, catalog, ingested);
   if (plan.usage !== undefined) origin.context.usage.countPlan(plan.usage);
   // The binlog logs a hidden table's rows when the table is published, so their intermediate versions must be recorded
   // until then.
@@ -90,20 +90,23 @@ export async function copyWithStatement(
   select: CreateTableSelect,
   name: string,
 ): Promise<number> {
-  const plan = planInsert(buildInsertAst(table, columns, select, name), origin.environment, catalog);
+  const plan = await planInsert(buildInsertAst(table, columns, select, name), origin, catalog);
   if (plan.usage !== undefined) origin.context.usage.countPlan(plan.usage);
   origin.context.transaction.adoptCurrentSchemaVersion();
   const outcome = await plan.execute(origin.context);
   return outcome.kind === 'ok' ? outcome.result.affectedRows : 0;
 }
 
-function planInsert(
+async function planInsert(
   insert: ast.Insert,
-  environment: PlanEnvironment,
+  { environment, context }: { readonly environment: PlanEnvironment; readonly context: StatementContext },
   catalog: Catalog,
   batches?: InsertBatches,
-): InsertPlan {
-  return runToCompletion(InsertPlan.of(runToCompletion(bindInsert(insert, environment)), catalog, batches));
+): Promise<InsertPlan> {
+  function* steps(): Steps<InsertPlan> {
+    return yield* InsertPlan.of(yield* bindInsert(insert, environment), catalog, batches);
+  }
+  return runInSlices(steps(), () => yieldOrInterrupt(context.evaluation));
 }
 
 function buildInsertAst(

@@ -3,7 +3,7 @@
  * tables.
  */
 
-import { runToCompletion } from '../../../base/index.ts';
+import { runInSlices, type Steps } from '../../../base/index.ts';
 import { type ColumnInfo, plainColumn, SqlError, type TableInfo } from '../../../engine/index.ts';
 import { parse } from '../../../parser/index.ts';
 import type { PlanEnvironment } from '../../planning/binder/bind-context.ts';
@@ -30,7 +30,7 @@ export async function refreshViews(context: DdlContext, changed: readonly Qualif
   const catalog = context.catalog.snapshot();
   const refreshed = new Map<number, readonly ColumnInfo[]>();
   for (const { database, info: view } of dependentViews(catalog, changed)) {
-    const columns = currentViewColumns({ ...context.environment, catalog }, database, view);
+    const columns = await currentViewColumns(context, catalog, database, view);
     if (columns !== undefined) refreshed.set(view.id, columns);
   }
   if (refreshed.size === 0) return;
@@ -38,24 +38,39 @@ export async function refreshViews(context: DdlContext, changed: readonly Qualif
     for (const [id, columns] of refreshed) {
       const view = schema.snapshot.tableById(id);
       const home = view && schema.snapshot.databaseOf(view);
-      if (home !== undefined && view?.columns.length === columns.length)
+      const isSame = view?.view?.select === catalog.tableById(id)?.view?.select;
+      if (home !== undefined && isSame && view?.columns.length === columns.length)
         schema.putTable(home.info, { ...view, columns });
     }
   });
 }
 
-/** Returns undefined if the view refers to a missing table, column or function. */
-export function currentViewColumns(
+/**
+ * Returns undefined if the view refers to a missing table, column or function. It lets other sessions run, but is not
+ * interrupted, because it completes a change that has been made.
+ */
+export async function currentViewColumns(
+  { environment, statement }: Pick<DdlContext, 'environment' | 'statement'>,
+  catalog: CatalogSnapshot,
+  database: string,
+  view: TableInfo,
+): Promise<readonly ColumnInfo[] | undefined> {
+  return runInSlices(bindColumns({ ...environment, catalog }, database, view), () =>
+    statement.evaluation.yieldIfDue?.(),
+  );
+}
+
+function* bindColumns(
   outer: PlanEnvironment,
   database: string,
   table: TableInfo,
-): readonly ColumnInfo[] | undefined {
+): Steps<readonly ColumnInfo[] | undefined> {
   const statement = parse(table.view?.select ?? '', {});
   if (statement.kind !== 'query') return undefined;
   const environment = { ...outer, ...viewSettingsOf(table, database), needs: [], parameterTypes: [] };
   try {
     const names = table.columns.map(({ name }) => name);
-    return viewColumns(outer.catalog, runToCompletion(prepareQuery(statement, environment)).output, names);
+    return viewColumns(outer.catalog, (yield* prepareQuery(statement, environment)).output, names);
   } catch (error) {
     if (error instanceof SqlError) return undefined;
     throw error;

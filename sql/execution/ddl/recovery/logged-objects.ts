@@ -67,9 +67,10 @@ const DUMP_SETTINGS: DdlMetadataRecord['variables'] = {
  */
 export async function logRecoveredObjects(
   schema: SchemaEdit,
-  { statement: { changeNotes, evaluation }, environment }: DdlContext,
+  context: DdlContext,
   objects: RecoveredObjects,
 ): Promise<readonly SqlError[]> {
+  const { changeNotes, evaluation } = context.statement;
   if (changeNotes === undefined || changeNotes.transaction?.isHidden === true) return [];
   const { transaction } = schema;
   const catalog = schema.edited();
@@ -109,7 +110,7 @@ export async function logRecoveredObjects(
   const warnings: SqlError[] = [];
   for (const view of inDependencyOrder(catalog, tables)) {
     // MySQL refuses to create a view that refers to a missing table, column or function.
-    const isValid = currentViewColumns({ ...environment, catalog }, databaseOf(catalog, view), view) !== undefined;
+    const isValid = (await currentViewColumns(context, catalog, databaseOf(catalog, view), view)) !== undefined;
     if (!isValid) warnings.push(sqlErrors.viewLoggedAsPlaceholder(databaseOf(catalog, view), view.name));
     define(viewDefinition(catalog, view, isValid));
   }
