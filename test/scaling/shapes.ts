@@ -1,6 +1,6 @@
 /** All shapes of the scaling test. */
 
-import { QUERY_CONTEXTS } from './contexts.ts';
+import { CONTEXTS } from './contexts.ts';
 import { DEFINITIONS } from './definitions.ts';
 import { EXPRESSIONS } from './expressions.ts';
 import { QUERIES } from './queries.ts';
@@ -9,7 +9,7 @@ import type { Shape } from './shape.ts';
 
 /** Returns the shapes whose names match the regular expression. */
 export function shapesMatching(pattern: string): readonly Shape[] {
-  const shapes = [...EXPRESSIONS, ...QUERIES, ...QUERY_CONTEXTS, ...DEFINITIONS, ...SESSIONS].filter(({ name }) =>
+  const shapes = [...EXPRESSIONS, ...QUERIES, ...CONTEXTS, ...DEFINITIONS, ...SESSIONS].filter(({ name }) =>
     new RegExp(pattern).test(name),
   );
   if (shapes.length === 0) throw new Error(`no shape matches ${pattern}`);
@@ -28,6 +28,7 @@ export const SHORT_PATTERN = `^(${[
   'NOT EXISTS',
   'IN subqueries',
   'unused CTEs',
+  'a large query in (a correlated EXISTS|a shared CTE)',
   'DISTINCT columns',
   'optimizer hints',
   '(pruned|ordered) partitions',
