@@ -91,6 +91,8 @@ const browserEnvironment = {
     return (source.startsWith('.') && REPLACED_FILES.get(join(importer, '..', source))) || null;
   },
   load(id) {
+    // MySQL has no such character set.
+    if (id.endsWith(join('iconv-lite', 'encodings', 'utf7.js'))) return 'module.exports = {};';
     if (SERVER_FILES.has(id)) {
       const refusal = (name) =>
         `export function ${name}() { throw unavailableInBrowser('A cluster or a helper process'); }`;
