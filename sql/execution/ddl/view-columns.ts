@@ -9,7 +9,7 @@ import { parse } from '../../../parser/index.ts';
 import type { PlanEnvironment } from '../../planning/binder/bind-context.ts';
 import { viewSettingsOf } from '../../planning/binder/bind-view.ts';
 import type { OutputColumn } from '../../planning/binder/block.ts';
-import { prepareQuery } from '../../planning/binder/prepare-query.ts';
+import { bindWholeQuery, newBindContext } from '../../planning/binder/prepare-query.ts';
 import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
 import { changeSchema, type DdlContext, type QualifiedName } from './ddl-context.ts';
 import { storedType, withSourceColumnAttributes } from './query-column.ts';
@@ -70,7 +70,7 @@ function* bindColumns(
   const environment = { ...outer, ...viewSettingsOf(table, database), needs: [], parameterTypes: [] };
   try {
     const names = table.columns.map(({ name }) => name);
-    return viewColumns(outer.catalog, (yield* prepareQuery(statement, environment)).output, names);
+    return viewColumns(outer.catalog, (yield* bindWholeQuery(statement, newBindContext(environment))).output, names);
   } catch (error) {
     if (error instanceof SqlError) return undefined;
     throw error;

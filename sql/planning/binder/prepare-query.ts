@@ -52,12 +52,17 @@ export function newBindContext(environment: PlanEnvironment): BindContext {
   return new BindContext(environment, binderCallbacks);
 }
 
-export function* prepareQuery(query: QueryExpression, environment: PlanEnvironment): Steps<PreparedQuery> {
-  const context = newBindContext(environment);
+/** Binds a query that is the whole statement. */
+export function* bindWholeQuery(query: QueryExpression, context: BindContext): Steps<BoundQuery> {
   context.leadingSelect = leadingSelect(query);
   context.statement = query;
   yield* bindLiteralLists(query, context);
-  const bound: BoundQuery = yield* context.bindQuery(query, newBlock(undefined, undefined));
+  return yield* context.bindQuery(query, newBlock(undefined, undefined));
+}
+
+export function* prepareQuery(query: QueryExpression, environment: PlanEnvironment): Steps<PreparedQuery> {
+  const context = newBindContext(environment);
+  const bound = yield* bindWholeQuery(query, context);
   const found = context.leadingSelect?.calcFoundRows === true ? 'all' : 'limit';
   const plan = hasLimit(query) ? withFoundRows(bound.plan, found) : bound.plan;
   const maxExecutionTimeMs = timeLimit(context);
