@@ -18,6 +18,10 @@ import { SharedReads } from '../../../tikv-lite/threads/shared-reads.ts';
 import { WriteLog } from '../../../tikv-lite/threads/write-log.ts';
 import { CELLS, changesOf, decodeValue, encodeValue, LAST_COMMIT, type ReaderData, stall } from './model.ts';
 
+/** Each reader stalls for a whole lap of the log in this scan. */
+const STALLED_SCAN = 20;
+const COMMITS_BEYOND_LAP = 1000;
+
 const { port, data } = parentThreadLink()!;
 const { seed, memory, cells } = data as ReaderData;
 const random = new SeededRandom(realEnv.random.below(2 ** 30));
@@ -30,6 +34,7 @@ link.serve('reader', engine);
 
 const expected = new Map<Key, { commit: number; padding: number }>();
 let modelledCommits = 0;
+let scanCount = 0;
 /** The last commit that a read at `ts` has seen. No later one may have a timestamp up to `ts`. */
 let lastRead: { commit: number; ts: number } | undefined;
 
@@ -44,10 +49,18 @@ function catchUp(isAllowed: () => boolean): boolean {
   return true;
 }
 
+/** Stalls until the writer needs the part of the log that this thread pins. */
+function stallForLap(): void {
+  const { epoch } = log;
+  const until = Atomics.load(cells, CELLS.acknowledged) + COMMITS_BEYOND_LAP;
+  while (log.epoch === epoch && Atomics.load(cells, CELLS.acknowledged) < until) stall(5);
+}
+
 /** A scan returns the state after one commit, also if the thread stalls while the log moves on. */
 async function checkScan(): Promise<void> {
   if (!catchUp(() => engine.catchUp())) return;
-  if (random.below(20) === 0) stall(random.below(60));
+  if (++scanCount === STALLED_SCAN) stallForLap();
+  else if (random.below(20) === 0) stall(random.below(60));
   const reverse = random.below(2) === 0;
   const pairs = await engine.scan(familyRange(DATA_FAMILY, { start: '' as Key }), 10_000, reverse);
   const found = reverse ? pairs.toReversed() : pairs;
