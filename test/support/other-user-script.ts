@@ -9,6 +9,11 @@ import { createConnection } from 'mysql2/promise';
 
 const userId = Number(process.argv[2]);
 const targets = JSON.parse(process.argv[3] ?? '') as NetConnectOpts[];
+// mysql2 loads some modules during its first login, and the other user may be unable to read the checkout.
+const first = await createConnection({ stream: connect(targets[0] as NetConnectOpts), user: 'nobody' }).catch(
+  () => undefined,
+);
+first?.destroy();
 if (process.geteuid?.() === 0) process.setgid?.(userId);
 process.setuid?.(userId);
 
