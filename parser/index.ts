@@ -25,6 +25,7 @@ export {
   type ParseOptions,
   parse,
   parseExpression,
+  parseStoredExpression,
   parseWithMemorySize,
   StatementText,
   tokensOf,

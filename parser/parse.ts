@@ -109,6 +109,15 @@ export function parseExpression(text: Uint8Array | string, options: ParseOptions
   return new StatementParser(tokenize(source, 0, mode), mode, options.literalSlots).wholeExpression();
 }
 
+let lastStored: { readonly text: string; readonly tree: WeakRef<Expression> } | undefined;
+
+/** Parses an expression of a table's definition. Its checks come one after another, so they share the last tree. */
+export function parseStoredExpression(text: string): Expression {
+  const tree = (lastStored?.text === text ? lastStored.tree.deref() : undefined) ?? parseExpression(text);
+  lastStored = { text, tree: new WeakRef(tree) };
+  return tree;
+}
+
 function parseSource(source: string, from: number, options: ParseOptions): ParsedStatement {
   const mode = options.sqlMode ?? DEFAULT_PARSER_MODE;
   const tokens =

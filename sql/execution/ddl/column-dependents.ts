@@ -2,7 +2,7 @@
 
 import { memoized } from '../../../base/index.ts';
 import { type CheckInfo, type ColumnInfo, sqlErrors, type TableInfo } from '../../../engine/index.ts';
-import { type Expression, nodesOfKind, parseExpression } from '../../../parser/index.ts';
+import { type Expression, nodesOfKind, parseStoredExpression } from '../../../parser/index.ts';
 import { sortedByName } from './constraint-names.ts';
 
 /** Returns the lower-case names of the columns that an expression references. */
@@ -12,7 +12,7 @@ export function referencedColumnNames(expression: Expression): ReadonlySet<strin
 
 /** Like `referencedColumnNames`, for an expression stored as SQL text. */
 export function columnNamesIn(text: string): ReadonlySet<string> {
-  return referencedColumnNames(parseExpression(text));
+  return referencedColumnNames(parseStoredExpression(text));
 }
 
 /**

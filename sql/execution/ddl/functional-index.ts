@@ -9,7 +9,7 @@ import {
   plainColumn,
   sqlErrors,
 } from '../../../engine/index.ts';
-import { type CastType, type Expression, parseExpression } from '../../../parser/index.ts';
+import { type CastType, type Expression, parseStoredExpression } from '../../../parser/index.ts';
 import { expressionText } from '../../planning/binder/expression-text.ts';
 import { bindRowExpression } from '../../planning/binder/table-expression.ts';
 import { findNamed } from '../../schema/find-named.ts';
@@ -93,7 +93,7 @@ export function refreshHiddenColumnType(
   before: readonly ColumnInfo[],
 ): ColumnInfo {
   const named = columns.filter((other) => other.isIndexExpression !== true);
-  const type = expressionType(context, parseExpression(column.generated?.text ?? ''), named);
+  const type = expressionType(context, parseStoredExpression(column.generated?.text ?? ''), named);
   const keepsCollation = [...columnNamesIn(column.generated?.text ?? '')].every(
     (name) => findNamed(before, name)?.type.collation === findNamed(named, name)?.type.collation,
   );
@@ -112,7 +112,8 @@ export function refreshHiddenColumnType(
 export function isNullableInMysql(context: DdlContext, column: ColumnInfo, columns: readonly ColumnInfo[]): boolean {
   if (column.isIndexExpression !== true || column.elementType !== undefined) return column.type.nullable;
   const named = columns.filter((other) => other.isIndexExpression !== true);
-  return bindRowExpression(parseExpression(column.generated?.text ?? ''), '', named, context.environment).type.nullable;
+  return bindRowExpression(parseStoredExpression(column.generated?.text ?? ''), '', named, context.environment).type
+    .nullable;
 }
 
 function expressionType(context: DdlContext, expression: Expression, columns: readonly ColumnInfo[]): FieldType {

@@ -14,7 +14,7 @@ import {
   type TableInfo,
 } from '../../../engine/index.ts';
 import type * as ddl from '../../../parser/index.ts';
-import { parseExpression } from '../../../parser/index.ts';
+import { parseStoredExpression } from '../../../parser/index.ts';
 import { expressionText } from '../../planning/binder/expression-text.ts';
 import { bindRowExpression, bindRowExpressionSql } from '../../planning/binder/table-expression.ts';
 import { findNamed } from '../../schema/find-named.ts';
@@ -252,13 +252,13 @@ export function* checkColumnExpressions(context: DdlContext, table: TableInfo, b
     if (generated !== undefined) {
       const owner = { kind: 'generated column', name, column } as const;
       if (old?.generated?.text !== generated.text) {
-        checkExpression(owner, parseExpression(generated.text), table.columns);
+        checkExpression(owner, parseStoredExpression(generated.text), table.columns);
       }
       bindRowExpressionSql(generated.text, table.name, table.columns, context.environment);
     }
     if (given.kind !== 'expression' || !given.text.startsWith('(')) continue;
     if (old?.default.kind === 'expression' && old.default.text === given.text) continue;
-    checkExpression({ kind: 'default', name, column }, parseExpression(given.text), table.columns);
+    checkExpression({ kind: 'default', name, column }, parseStoredExpression(given.text), table.columns);
     bindRowExpressionSql(given.text, table.name, table.columns, context.environment);
   }
   yield* checkStringRules(context, table, before);

@@ -2,7 +2,7 @@
 
 import type { ColumnInfo, Expression, TableInfo } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
-import { parseExpression } from '../../../parser/index.ts';
+import { parseStoredExpression } from '../../../parser/index.ts';
 import type { RowBinder } from '../../schema/table/table-rules.ts';
 import type { PlanCheck, StatementContext } from '../../statement/statement-context.ts';
 import type { PlanEnvironment } from './bind-context.ts';
@@ -47,7 +47,7 @@ export function bindRowExpressionSql(
   columns: readonly ColumnInfo[],
   environment: PlanEnvironment,
 ): Expression {
-  return bindRowExpression(parseExpression(text), tableName, columns, environment);
+  return bindRowExpression(parseStoredExpression(text), tableName, columns, environment);
 }
 
 /** Runs the checks that an expression would get in a statement, before it becomes part of the table. */

@@ -11,7 +11,7 @@ import {
   sqlErrors,
   type TableInfo,
 } from '../../../../engine/index.ts';
-import { parseExpression } from '../../../../parser/index.ts';
+import { parseStoredExpression } from '../../../../parser/index.ts';
 import { inlineStorageBytes } from '../../../schema/partition/mysql-format.ts';
 import { implicitPrimaryKey } from '../../../schema/table/promoted-key.ts';
 import { readsLaterDefault } from '../expression-rules.ts';
@@ -51,7 +51,7 @@ function unsupportedExpressionError({ columns, checks }: TableInfo): SqlError | 
   const expressions = columns.flatMap(
     (column) => column.generated ?? (column.default.kind === 'expression' ? column.default : []),
   );
-  return [...expressions, ...checks].map(({ text }) => vectorFunctionError(parseExpression(text))).find(Boolean);
+  return [...expressions, ...checks].map(({ text }) => vectorFunctionError(parseStoredExpression(text))).find(Boolean);
 }
 
 export function isVirtual(column: ColumnInfo | undefined): boolean {

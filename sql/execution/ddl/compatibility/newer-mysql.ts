@@ -4,7 +4,7 @@
  */
 
 import { type SqlError, sqlErrors, type TableInfo } from '../../../../engine/index.ts';
-import { allTokensOf, nodesOfKind, type ParserMode, parse, parseExpression } from '../../../../parser/index.ts';
+import { allTokensOf, nodesOfKind, type ParserMode, parse, parseStoredExpression } from '../../../../parser/index.ts';
 
 /** MySQL 9.6 has moved these functions into a component that is not installed by default. */
 const LEGACY_HASHES = /^(md5|sha1?)$/i;
@@ -18,14 +18,14 @@ function legacyHashIn(tree: unknown): string | undefined {
 function legacyHashError({ columns, checks }: TableInfo): SqlError | undefined {
   for (const { name, generated, default: initial } of columns) {
     const text = generated?.text ?? (initial.kind === 'expression' ? initial.text : undefined);
-    const hash = text && legacyHashIn(parseExpression(text));
+    const hash = text && legacyHashIn(parseStoredExpression(text));
     if (!hash) continue;
     return generated === undefined
       ? sqlErrors.defaultValGeneratedNamedFunctionIsNotAllowed(name, hash)
       : sqlErrors.generatedColumnNamedFunctionIsNotAllowed(name, hash);
   }
   for (const { name, text } of checks) {
-    const hash = legacyHashIn(parseExpression(text));
+    const hash = legacyHashIn(parseStoredExpression(text));
     if (hash !== undefined) return sqlErrors.checkConstraintNamedFunctionIsNotAllowed(name, hash);
   }
   return undefined;
