@@ -20,14 +20,15 @@ export class DdlTextEditor {
   readonly firstExtension: string | undefined;
   readonly #tokens: TokenList;
   readonly #clauses: ReadonlyMap<ClauseKey, readonly Clause[]>;
-  /** Indexes of the tokens that are left out. */
-  readonly #omittedTokens = new Set<number>();
+  /** 1 for each token that is left out. */
+  readonly #omittedTokens: Uint8Array;
   /** Text to write after a token, by the token's index. */
   readonly #insertedTextByToken = new Map<number, string>();
 
   /** Throws the same errors as `parse`. */
   constructor(text: string, mode: ParserMode, { keepsExtensions = false } = {}) {
     this.#tokens = tokenize(sourceOf(text), 0, mode);
+    this.#omittedTokens = new Uint8Array(this.#tokens.symbols.length);
     const parser = new StatementParser(this.#tokens, mode, undefined);
     const clauses: Clause[] = [];
     parser.recordClauses(clauses);
@@ -40,13 +41,11 @@ export class DdlTextEditor {
   }
 
   get isEdited(): boolean {
-    return this.#omittedTokens.size > 0 || this.#insertedTextByToken.size > 0;
+    return this.#omittedTokens.includes(1) || this.#insertedTextByToken.size > 0;
   }
 
   omit(key: ClauseKey): void {
-    for (const { from, to } of this.#find(key)) {
-      for (let i = from; i < to; i++) this.#omittedTokens.add(i);
-    }
+    for (const { from, to } of this.#find(key)) this.#omittedTokens.fill(1, from, to);
   }
 
   replace(key: ClauseKey, text: string): void {
@@ -66,7 +65,7 @@ export class DdlTextEditor {
       ['vector-cast', 'BINARY'],
     ] as const) {
       for (const { from, to } of this.#find(key)) {
-        if (this.#omittedTokens.has(from)) continue;
+        if (this.#omittedTokens[from] === 1) continue;
         const words = starts.slice(from, to).map((start, i) => source.slice(start, ends[from + i]));
         this.#insertedTextByToken.set(to - 1, ` ${replacement} /*T![vector] ${words.join('')} */ `);
       }
@@ -80,7 +79,7 @@ export class DdlTextEditor {
     for (const { from, to } of this.#find(key)) {
       let words = '';
       for (let i = from; i < to; i++) {
-        this.#omittedTokens.add(i);
+        this.#omittedTokens[i] = 1;
         words += (i > from && starts[i] !== ends[i - 1] ? ' ' : '') + source.slice(starts[i], ends[i]);
       }
       if (words.includes('*/'))
@@ -112,7 +111,7 @@ export class DdlTextEditor {
     this.#omitDanglingSyntax();
     const { symbols } = this.#tokens;
     const next = symbols.findIndex(
-      (_, i) => i >= table.to && (!this.#omittedTokens.has(i) || this.#insertedTextByToken.has(i)),
+      (_, i) => i >= table.to && (this.#omittedTokens[i] === 0 || this.#insertedTextByToken.has(i)),
     );
     const endsList = next === symbols.length - 1 || /^(;|PARTITION|REMOVE)$/.test(symbols[next] ?? '');
     const earlier = this.#insertedTextByToken.get(table.to - 1) ?? ' ';
@@ -129,8 +128,8 @@ export class DdlTextEditor {
       if (kept !== '') parts.push(kept);
     };
     for (const [i, end] of ends.entries()) {
-      if (!this.#omittedTokens.has(i) && !this.#insertedTextByToken.has(i)) continue;
-      write(source.slice(from, this.#omittedTokens.has(i) ? starts[i] : end));
+      if (this.#omittedTokens[i] === 0 && !this.#insertedTextByToken.has(i)) continue;
+      write(source.slice(from, this.#omittedTokens[i] === 1 ? starts[i] : end));
       write(this.#insertedTextByToken.get(i) ?? ' ');
       from = end;
     }
@@ -149,23 +148,25 @@ export class DdlTextEditor {
     const kept: number[] = [];
     const last = (): string | undefined =>
       this.#insertedTextByToken.has(kept.at(-1) ?? -1) ? '' : symbols[kept.at(-1) ?? -1];
-    const dropLast = (): void => void this.#omittedTokens.add(kept.pop() ?? -1);
+    const dropLast = (): void => {
+      this.#omittedTokens[kept.pop() ?? -1] = 1;
+    };
     for (let i = first; i < symbols.length; i++) {
       const symbol = symbols[i];
-      if (this.#omittedTokens.has(i)) {
+      if (this.#omittedTokens[i] === 1) {
         if (this.#insertedTextByToken.has(i)) kept.push(i);
         continue;
       }
       const endsList =
         i === symbols.length - 1 || symbol === ')' || symbols[i + 1] === 'PARTITIONING' || symbols[i + 1] === 'BY';
-      if (last() === ',' && endsList && symbol !== 'ORDER') dropLast();
+      if (endsList && last() === ',' && symbol !== 'ORDER') dropLast();
       const isEmptyAdd = symbol === ')' && last() === '(' && /^(ADD|COLUMN)$/.test(symbols[kept.at(-2) ?? -1] ?? '');
       if (isEmptyAdd) {
         while (last() !== 'ADD') dropLast();
         dropLast();
       }
       const isStrayComma = symbol === ',' && (kept.length === 0 || last() === ',' || last() === '(');
-      if (isEmptyAdd || isStrayComma) this.#omittedTokens.add(i);
+      if (isEmptyAdd || isStrayComma) this.#omittedTokens[i] = 1;
       else kept.push(i);
     }
   }
