@@ -1,6 +1,6 @@
 /** Binds views. A view's SELECT is bound at each reference, with the view's database as the current database. */
 
-import { flatMap, type Steps } from '../../../base/index.ts';
+import { flatMap, memoized, type Steps } from '../../../base/index.ts';
 import { type Expression, sqlErrors, type TableInfo } from '../../../engine/index.ts';
 import { parse, type Select } from '../../../parser/index.ts';
 import { readPrivileges } from '../../schema/privilege/read-tables.ts';
@@ -54,13 +54,11 @@ function inView<T>(
 }
 
 function parsedView(context: BindContext, view: TableInfo, database: string): ParsedView {
-  const known = context.parsedViews?.get(view);
-  if (known !== undefined) return known;
-  const query = parse(view.view?.select ?? '', {});
-  if (query.kind !== 'query') throw sqlErrors.viewInvalid(database, view.name);
-  const parsed = { query, reads: readPrivileges(query, viewDatabase(view, database)) };
-  (context.parsedViews ??= new Map()).set(view, parsed);
-  return parsed;
+  return memoized((context.parsedViews ??= new Map<TableInfo, ParsedView>()), view, () => {
+    const query = parse(view.view?.select ?? '', {});
+    if (query.kind !== 'query') throw sqlErrors.viewInvalid(database, view.name);
+    return { query, reads: readPrivileges(query, viewDatabase(view, database)) };
+  });
 }
 
 export function* bindView(context: BindContext, view: TableInfo, database: string): Steps<BoundQuery> {
