@@ -1,6 +1,7 @@
 /**
  * The test suites, in three tiers for two cores. `CI` must end within 45 minutes. Machines differ in speed by a factor
- * of two, so a fast one should need no more than 28. A slow one runs a sample of the last suite. `RELEASE` has what else a release needs, and `SOAK` is optional.
+ * of two, so a fast one should need no more than 28. A slow one runs a sample of the last suite. `RELEASE` has what
+ * else a release needs, and `SOAK` is optional.
  *
  * A suite has a name, a command and a budget in `minutes`, and may have `env`. Two suites run at a time, in the order
  * given here, unless one is `alone`, because it uses both cores or depends on latency. Two that `installs` marks do not
@@ -170,6 +171,8 @@ export const CI = [
 
 export const RELEASE = [
   files('slow', 26, ['--slow', ...except(Object.values(SLOW_IN_CI))], ALONE),
+  // CI may have run only a sample of these.
+  files('medium-whole', 12, ['--medium'], ALONE),
   timed('sim', 4, 'sim', ALONE),
   timed('chaos-nodes-long', 3, 'test:chaos --nodes', ALONE),
   timed('chaos-cluster', 3, 'test:chaos --cluster --drivers 3 --binlogs 1 --columnars 2', ALONE),

@@ -57,8 +57,8 @@ test('a pass is kept until the suite fails or a file changes that it tests', (t)
   assert.equal(new SuiteRecords(root).passOf(examples), undefined);
 });
 
-test('the budgets of the release tier add up to 129 minutes, and no suite repeats another', () => {
-  assert.equal(budgetOf(RELEASE), 129);
+test('the budgets of the release tier add up to 141 minutes, and no suite repeats another', () => {
+  assert.equal(budgetOf(RELEASE), 141);
   const all = [...CI, ...RELEASE, ...SOAK];
   assert.equal(new Set(all.map(({ name }) => name)).size, all.length);
   assert.equal(new Set(all.map(({ command, env }) => JSON.stringify([command, env]))).size, all.length);
