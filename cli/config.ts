@@ -114,7 +114,7 @@ const server = z.strictObject({
   ),
   cores: startKey(
     integer(0, 20).default(0),
-    'The number of [threads that run SQL](../operate/cores.md). 0 means one. With `addr`, or in a directory that has local nodes, it is the number of those nodes, and 0 keeps it.',
+    'The number of [threads that run SQL](../operate/cores.md). 0 means up to one for each core, as connections arrive. With `addr`, or in a directory that has local nodes, it is the number of those nodes, and 0 keeps it.',
   ),
   stores: startKey(
     integer(0, 20).default(0),

@@ -19,12 +19,10 @@ import {
 } from '../base/index.ts';
 import type { PresetName, ProcessDescription, RoleName } from './assembly/description.ts';
 import type { Config } from './config.ts';
+import { MIN_SQL_THREAD_MB, reservedForThreadsMb } from './threads/thread-memory.ts';
 
 /** The default budget leaves the rest of the memory to the operating system and its page cache. */
 const DEFAULT_MEMORY_FRACTION = 0.8;
-
-const MIN_SQL_THREAD_CACHE_MB = 24;
-const MIN_SQL_THREAD_MB = 296 + MIN_SQL_THREAD_CACHE_MB;
 
 interface RoleMemory {
   readonly minMb: number;
@@ -90,15 +88,17 @@ function budgetMbOf({ limits }: Config, host: Host, subject: string, minMb: numb
 /** Plans the memory of one process. Throws ConfigError for an impossible budget, and warns if it may be exceeded. */
 export function memorySettings(description: ProcessDescription, machine: Host, log: Logger): MemorySettings {
   const { preset, config } = description;
-  const { sqlThreads = 0 } = description;
+  const sqlThreads = description.sqlThreads?.isAutomatic === false ? description.sqlThreads.count : 0;
   const minMb = PRESET_MEMORY[preset].minMb + sqlThreads * MIN_SQL_THREAD_MB;
   const subject =
     preset === 'node' ? 'a node' : `shoal ${preset}${sqlThreads > 0 ? ` --cores ${config.server.cores}` : ''}`;
   const budgetMb = budgetMbOf(config, machine, subject, minMb);
-  const threadsMb = sqlThreads === 0 ? 0 : sqlThreads * sqlThreadBudgetMb(budgetMb, sqlThreads);
   const needs = needsOf(description);
   const heapLimitMb = Math.floor(machine.heapLimitBytes / MEGABYTE);
-  const own = planMemory({ budgetMb: budgetMb - threadsMb, heapLimitMb }, needs, overridesOf(config, needs));
+  const planOf = (ownMb: number): MemoryPlan =>
+    planMemory({ budgetMb: ownMb, heapLimitMb }, needs, overridesOf(config, needs));
+  const threadsMb = reservedForThreadsMb(description, planOf(budgetMb));
+  const own = planOf(budgetMb - threadsMb);
   const plan = { ...own, budgetMb, plannedMb: own.plannedMb + threadsMb };
   if (budgetMb < minMb)
     log.warn({ budgetMb, minMb }, 'this machine or container has too little memory; the process may run out of it');
@@ -116,29 +116,13 @@ export function memorySettings(description: ProcessDescription, machine: Host, l
   return { config: withPlannedMemorySizes(config, memory), memory };
 }
 
-/** The store's thread counts as two SQL threads, and gets at least the budget of a small server. */
-function sqlThreadBudgetMb(budgetMb: number, threads: number): number {
-  const shareMb = Math.min(budgetMb / (threads + 2), (budgetMb - MIN_SERVER_BUDGET_MB) / threads);
-  return Math.max(MIN_SQL_THREAD_MB, Math.floor(shareMb));
-}
-
-/** Plans the memory of one SQL thread. Its `blockCache` also has to hold its index of the unflushed writes. */
-export function planSqlThread(description: ProcessDescription, server: MemoryBudget): MemoryPlan {
-  const budgetMb = sqlThreadBudgetMb(server.plan.budgetMb, description.sqlThreads ?? 1);
-  const blockCache = Math.max(MIN_SQL_THREAD_CACHE_MB, Math.floor((budgetMb - MIN_SQL_THREAD_MB) / 2));
-  const needs = { ...needsOf(description), store: 'none', hasColumnar: false } as const;
-  const heapLimitMb = Math.floor(server.host.heapLimitBytes / MEGABYTE);
-  const plan = planMemory(
-    { budgetMb: budgetMb - blockCache, heapLimitMb },
-    needs,
-    overridesOf(description.config, needs),
-  );
-  return { ...plan, budgetMb, parts: { ...plan.parts, blockCache } };
-}
-
-/** Is called on the SQL thread, whose heap has its own limit. */
-export function sqlThreadMemorySettings(config: Config, plan: MemoryPlan, host: Host): MemorySettings {
-  const memory = new MemoryBudget(host, plan, { isWholeProcess: false });
+/** Is called on the SQL thread. */
+export function sqlThreadMemorySettings(
+  config: Config,
+  { plan, serverPlan }: Readonly<Record<'plan' | 'serverPlan', MemoryPlan>>,
+  host: Host,
+): MemorySettings {
+  const memory = new MemoryBudget(host, plan, { isWholeProcess: false, serverPlan });
   return { config: withPlannedMemorySizes(config, memory), memory };
 }
 

@@ -111,6 +111,7 @@ export async function runProcess(description: ProcessDescription, options: RunOp
   const log = createLogger({ level: description.config.log.level });
   const { config, memory } = memorySettings(description, realEnv.host, log);
   for (const warning of description.warnings ?? []) log.warn(warning);
+  for (const note of description.notes ?? []) log.info(note);
   reportBugsTo((err) => log.error({ err }, RECOVERED_BUG));
   exitOnUncaughtError(log);
   // Ignore write errors: the reader of standard output may have exited, or its disk may be full.
@@ -119,7 +120,7 @@ export async function runProcess(description: ProcessDescription, options: RunOp
   const stopped = Promise.race([signaled, options.stopRequested ?? signaled]);
   const tracer = await tracerOf(config, log);
   const env: Env = { ...realEnv, host: memory.host, tracer };
-  const pacing = startHeapGrowthTuning(env.host, env.timers);
+  const pacing = startHeapGrowthTuning(env.host, env.timers, memory);
   const collection = startBufferCollection(env.host, env.timers);
   const running = await Promise.race([assemble(description, { env, config, log, memory }), stopped]);
   // A signal arrived during startup, for example while waiting for PD. Nothing has been served, so exit immediately.

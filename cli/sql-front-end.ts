@@ -71,7 +71,13 @@ const CONNECT_TIMEOUT_MS = 10_000;
 export interface SqlFrontEndOptions
   extends Pick<
     SqlOptions,
-    'featureVersion' | 'binlogVersions' | 'sequencerLink' | 'threads' | 'sharedLogFile' | 'sharedReplicas'
+    | 'featureVersion'
+    | 'openDeployment'
+    | 'binlogVersions'
+    | 'sequencerLink'
+    | 'threads'
+    | 'sharedLogFile'
+    | 'sharedReplicas'
   > {
   readonly storage: Storage;
   /** Whether other gateways use the same storage. */
@@ -116,10 +122,6 @@ const SQL_SECTIONS = ['server', 'http', 'proxy-protocol', 'limits', 'helper', 'c
 const GATEWAY_SECTIONS = [...SQL_SECTIONS, 'security', 'log'] as const;
 const SERVER_CONFIG_SECTIONS = [...SQL_SECTIONS, 'pd', 'store', 'binlog', 'log'] as const;
 
-function isCluster({ isShared, threads }: SqlFrontEndOptions): boolean {
-  return isShared && threads === undefined;
-}
-
 function socketPathOf({ server }: Config): string | undefined {
   return server.socket === '' ? undefined : resolve(server.socket);
 }
@@ -156,7 +158,7 @@ async function openConfiguredSqlLayer(
     statusAddress: `${host}:${statusPort}`,
     config,
     memory: memoryBudget,
-    tables: isCluster(options) ? [...GATEWAY_SECTIONS, ...moreTables] : SERVER_CONFIG_SECTIONS,
+    tables: options.isShared ? [...GATEWAY_SECTIONS, ...moreTables] : SERVER_CONFIG_SECTIONS,
     topics:
       options.threads?.isFirst === false
         ? sqlTopics
@@ -181,7 +183,7 @@ async function openConfiguredSqlLayer(
   };
   const systemTimeZone = Intl.DateTimeFormat().resolvedOptions().timeZone;
   const scratch = { env, directory: join(directory, 'restore'), systemTimeZone, memory };
-  const dataDirectory = isCluster(options) ? undefined : resolve(config.server['data-dir']);
+  const dataDirectory = options.isShared ? undefined : resolve(config.server['data-dir']);
   const backups = new BackupService({
     env,
     logger: log,
@@ -272,6 +274,8 @@ export interface MySqlService {
 /** The further SQL threads of a server, as its first thread sees them. */
 export interface FurtherThreads extends Pick<MySqlServerOptions, 'handOver' | 'connectionsElsewhere'> {
   start(first: MySqlService): Promise<void>;
+  /** Returns the number of connections of each. */
+  connectionCounts(): readonly number[];
   /** Returns their values of a metric. */
   metricValues(name: string): readonly MetricValue[];
   close(): Promise<void>;
@@ -369,7 +373,7 @@ export async function openSqlFrontEnd(
       await options.storage.currentTs();
       await options.storage.getLatest(CATALOG_KEY);
     },
-    isPreferred: () => !isCluster(options) || processStatus.reports.some((report) => report.isPreferred?.() === true),
+    isPreferred: () => !options.isShared || processStatus.reports.some((report) => report.isPreferred?.() === true),
     outageCause: () => options.storage.outageCause?.(),
     secureContext: () => server.secureContext(),
     dashboard: async () => {
@@ -379,6 +383,7 @@ export async function openSqlFrontEnd(
     status: () => ({
       version: sql.context.version,
       connections: server.connectionCount + (further?.connectionsElsewhere?.() ?? 0),
+      threadConnections: further && [server.connectionCount, ...further.connectionCounts()],
       featureVersion: sql.catalog.features.version,
       upgradeWaitsFor: sql.upgrade?.upgradeBlockers,
       migration: migrationProgress(sql),
@@ -413,7 +418,7 @@ export async function openSqlFrontEnd(
     drain: async () => {
       isStopping = true;
       // A single server does not drain: clients have no other gateway to go to, so a fast restart serves them best.
-      if (!isCluster(options)) return;
+      if (!options.isShared) return;
       if (settings['graceful-wait-s'] > 0) await pause(env.timers, settings['graceful-wait-s'] * SECOND_MS);
       const drainMs = settings['drain-s'] * SECOND_MS;
       await Promise.all([server.drain(drainMs), http?.drain(drainMs)]);

@@ -105,7 +105,7 @@ const SLOW_IN_CI = {
   regressions: 'simulation/fixed/regressions.slow',
   oldDirectories: 'upgrade/stored-',
   firstSteps: 'docs/first-steps.slow',
-  sqlThreads: 'cli/sql-threads.slow',
+  sqlThreads: 'cli/sql-threads',
   sharedReads: 'tikv-lite/threads/model.slow',
 };
 const MANUAL_EXAMPLES = ['docs/sql-examples.medium', 'docs/data-directory.medium'];

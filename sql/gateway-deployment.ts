@@ -45,8 +45,8 @@ export async function openGateway(options: GatewayOptions): Promise<Deployment> 
     catalog,
     regions: options.cluster,
     upgrade,
-    newGatewayGroup: (local) => new ClusterGatewayGroup(cluster, local, options),
-    newSharedGlobals: (local) => new ClusterGlobals({ ...local, cluster, threads: options.threads }),
+    newGatewayGroup: (local) => new ClusterGatewayGroup(cluster, local, { sharesPort: options.sharesPort }),
+    newSharedGlobals: (local) => new ClusterGlobals({ ...local, cluster }),
     recoverIds: () => undefined,
   };
 }

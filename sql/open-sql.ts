@@ -12,7 +12,7 @@ import { ColumnarRouter, type OwnReplicas } from './columnar/columnar-router.ts'
 import { ColumnarNodes, type ColumnarNodesOptions } from './columnar/nodes/columnar-nodes.ts';
 import { SqlPlanner } from './compiler/sql-planner.ts';
 import type { FeatureUpgrade } from './coordination/membership/feature-upgrade.ts';
-import { openSingleServer, type SingleServerOptions } from './deployment.ts';
+import { type Deployment, openSingleServer, type SingleServerOptions } from './deployment.ts';
 import { type GatewayOptions, openGateway } from './gateway-deployment.ts';
 import { createVirtualSchemas } from './infoschema/virtual-schemas.ts';
 import { TableMigrator } from './migrations/table-migrator.ts';
@@ -32,6 +32,8 @@ import type { StreamDecoder } from './statement/source-stream.ts';
 const STATISTICS_TOPIC = 'statistics';
 
 export interface SqlOptions extends SingleServerOptions, GatewayOptions {
+  /** Replaces the deployment that `isShared` selects. */
+  readonly openDeployment?: ((options: SingleServerOptions) => Promise<Deployment>) | undefined;
   readonly onEventFailure?: EventFailureListener | undefined;
   /** Creates the decoder for a connection to a replication source. Without it, this server cannot be a replica. */
   readonly openSourceDecoder?: (() => StreamDecoder) | undefined;
@@ -86,7 +88,7 @@ function openColumnarNodes(
 
 /** Loads the catalog, accounts and persisted variables. A new store gets the account root@localhost. */
 export async function openSql(given: SqlOptions): Promise<SqlLayer> {
-  const deployment = await (given.isShared === true ? openGateway(given) : openSingleServer(given));
+  const deployment = await (given.openDeployment ?? (given.isShared === true ? openGateway : openSingleServer))(given);
   const { env, catalog, regions, upgrade } = deployment;
   const options = { ...given, env };
   const { storage } = options;

@@ -38,7 +38,10 @@ export interface Host {
   /** The memory of the machine, or the container's limit if that is lower. */
   readonly memoryBytes: number;
   /** The memory budget of the server, and the heap's share of it. Without one, the server may fill its heap. */
-  readonly budget?: { readonly totalBytes: number; readonly heapBytes: number };
+  readonly budget?: MemorySizes & {
+    /** On a SQL thread, its own part, which sizes its caches and buffers. */
+    readonly ofThread?: MemorySizes;
+  };
   /** Returns the resident memory of this process or of a child, without mapped files, if the system reports it. */
   privateBytes?(processId?: number): number | undefined;
   /** Returns the number of files and sockets that the process may have open, which may be infinite. */
@@ -61,6 +64,11 @@ export interface Host {
   readonly variables: Readonly<Record<string, string | undefined>>;
   /** Returns a hexadecimal id that is equal for processes that can see each other's process ids. */
   processSpaceId?(): string;
+}
+
+export interface MemorySizes {
+  readonly totalBytes: number;
+  readonly heapBytes: number;
 }
 
 /** Running totals. Only differences are meaningful. */

@@ -6,6 +6,7 @@
 
 import type { Host, Timers } from '../env/env.ts';
 import { PeriodicTask } from '../env/periodic-task.ts';
+import type { MemoryBudget } from './memory-budget.ts';
 
 const INTERVAL_MS = 1000;
 /** With less growth, the collector would take most of the CPU. */
@@ -23,11 +24,16 @@ export function heapGrowthFor(usedBytes: number, shareBytes: number): number {
 }
 
 /** Paces the garbage collector of the whole process until the returned task is closed. */
-export function startHeapGrowthTuning(host: Host, timers: Timers): PeriodicTask {
+export function startHeapGrowthTuning(
+  host: Host,
+  timers: Timers,
+  budget?: Pick<MemoryBudget, 'threadHeaps'>,
+): PeriodicTask {
   const shareBytes = host.budget?.heapBytes ?? host.heapLimitBytes;
   let current: number | undefined;
   const round = (): void => {
-    const factor = heapGrowthFor(host.heapUsedBytes(), shareBytes);
+    const threads = budget?.threadHeaps ?? { usedBytes: 0, shareBytes: 0 };
+    const factor = heapGrowthFor(host.heapUsedBytes() + threads.usedBytes, shareBytes + threads.shareBytes);
     if (factor !== current) host.setHeapGrowth?.(factor);
     current = factor;
   };

@@ -1,6 +1,6 @@
 /** The memory budget of a running server: its plan, and what each part uses of it. */
 
-import type { Host } from '../env/env.ts';
+import type { Host, MemorySizes } from '../env/env.ts';
 import { MEGABYTE } from '../units.ts';
 import type { MemoryPlan } from './memory-plan.ts';
 import { memoryShares } from './memory-shares.ts';
@@ -37,14 +37,27 @@ export class MemoryBudget {
   readonly plan: MemoryPlan;
   /** The host as the server's layers should see it: with the memory and the heap that the budget gives them. */
   readonly host: Host;
+  /** The heaps of the process's SQL threads together. */
+  threadHeaps = { usedBytes: 0, shareBytes: 0 };
   readonly #isWholeProcess: boolean;
   readonly #usageReaders = new Map<MeasuredComponent, () => number>();
   #statementMemory: { readonly usedBytes: number; readonly limitBytes: number } | undefined;
 
-  /** `isWholeProcess` is false for a database that shares its process with an application. */
-  constructor(host: Host, plan: MemoryPlan, { isWholeProcess }: { readonly isWholeProcess: boolean }) {
+  /** `isWholeProcess` is false for a database that shares its process with an application. A SQL thread has its own `plan` beside the `serverPlan`. */
+  constructor(
+    host: Host,
+    plan: MemoryPlan,
+    { isWholeProcess, serverPlan = plan }: { readonly isWholeProcess: boolean; readonly serverPlan?: MemoryPlan },
+  ) {
     this.plan = plan;
-    this.host = { ...host, budget: { totalBytes: plan.budgetMb * MEGABYTE, heapBytes: plan.parts.heap * MEGABYTE } };
+    const sizesOf = ({ budgetMb, parts }: MemoryPlan): MemorySizes => ({
+      totalBytes: budgetMb * MEGABYTE,
+      heapBytes: parts.heap * MEGABYTE,
+    });
+    this.host = {
+      ...host,
+      budget: { ...sizesOf(serverPlan), ...(serverPlan !== plan && { ofThread: sizesOf(plan) }) },
+    };
     this.#isWholeProcess = isWholeProcess;
   }
 

@@ -67,19 +67,21 @@ export function memoryShares({
   const statementsBytes = Math.floor(shared * STATEMENTS_SHARE);
   const totalBytes = budget?.totalBytes ?? memoryBytes;
   const transactionBytes = totalBytes * TRANSACTION_SHARE;
+  const { heapBytes: ownHeapBytes, totalBytes: ownBytes = totalBytes } = budget?.ofThread ?? {};
+  const cached = ownHeapBytes === undefined ? shared : allocatableHeapBytes(ownHeapBytes);
   return {
     statementsBytes,
     statementBytes: Math.floor(statementsBytes * ONE_STATEMENT_SHARE),
     helperStatementsBytes: Math.floor(shared * 0.55),
     planBytes: Math.floor(shared * 0.35),
-    keptPlansBytes: Math.floor(shared * 0.08),
-    statisticsBytes: Math.floor(shared * 0.08),
+    keptPlansBytes: Math.floor(cached * 0.08),
+    statisticsBytes: Math.floor(cached * 0.08),
     valueBytes: Math.floor(allocatableHeapBytes(usableBytes) / 12),
     transactionKeysBytes: Math.floor(Math.max(MIN_TRANSACTION_BYTES, transactionBytes)),
     bufferBytes: Math.floor(
-      Math.min(MAX_WRITE_BUFFER_BYTES, Math.max(MIN_WRITE_BUFFER_BYTES, totalBytes * BUFFER_SHARE)),
+      Math.min(MAX_WRITE_BUFFER_BYTES, Math.max(MIN_WRITE_BUFFER_BYTES, ownBytes * BUFFER_SHARE)),
     ),
-    transferBytes: Math.floor(Math.min(MAX_TRANSFER_BYTES, MIN_TRANSFER_BYTES + totalBytes * TRANSFER_SHARE)),
+    transferBytes: Math.floor(Math.min(MAX_TRANSFER_BYTES, MIN_TRANSFER_BYTES + ownBytes * TRANSFER_SHARE)),
   };
 }
 

@@ -67,8 +67,13 @@ export interface ProcessDescription {
   readonly preset: PresetName;
   /** The roles open in this order, and close in the reverse one. */
   readonly roles: readonly RoleName[];
-  /** On a single server, the number of SQL threads besides the store's thread. */
-  readonly sqlThreads?: number;
+  /** On a single server, the SQL threads besides the store's thread. */
+  readonly sqlThreads?: {
+    readonly count: number;
+    /** They start when there are many connections, and only as many as the memory budget allows. */
+    readonly isAutomatic: boolean;
+    readonly hasDedicatedStore: boolean;
+  };
   readonly directories: Directories;
   readonly listeners: Listeners;
   readonly peers: Peers;
@@ -76,6 +81,7 @@ export interface ProcessDescription {
   readonly config: Config;
   /** What the log says at startup about settings that are ignored or deprecated. */
   readonly warnings?: readonly string[];
+  readonly notes?: readonly string[];
   /** Tests replace these parts to stand in for TiKV. */
   readonly adapters?: { readonly GrpcServer: typeof GrpcServer; readonly store: StoreAdapter };
 }

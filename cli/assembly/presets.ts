@@ -124,7 +124,7 @@ function separateRole(command: 'pd' | 'store' | 'binlog' | 'columnar', config: C
 function placementOf(preset: PresetName, config: Config, layout: Layout): Placement {
   switch (preset) {
     case 'start':
-      return { ...singleServer(config), ...sqlThreadsOf(config) };
+      return { ...singleServer(config), ...sqlThreadsOf(config, realEnv.host.processors) };
     case 'node':
       return node(config, layout);
     case 'sql':

@@ -5,7 +5,7 @@ import type { Env } from '../../base/index.ts';
 import type { BinlogNode } from '../../binlog/index.ts';
 import type { GrpcPdClient, GrpcPdClientOptions } from '../../pd/rpc/index.ts';
 import type { MySqlServer } from '../../sql/index.ts';
-import type { ChangeFeed, ClusterView, LockedDirectory, Storage, StoreNode } from '../../tikv-lite/index.ts';
+import type { ChangeFeed, ClusterView, LocalStorage, LockedDirectory, StoreNode } from '../../tikv-lite/index.ts';
 import type { AccessKeeper } from '../access/access-keeper.ts';
 import type { TlsStatus } from '../certificates/exposure.ts';
 import type { ClientOptions } from '../cluster-clients.ts';
@@ -33,12 +33,12 @@ export interface Services {
   /** From 'standalone-store'. `env` has the disk that holds the data, which may be in memory. */
   standaloneStore: {
     readonly env: Env;
-    readonly storage: Storage;
+    readonly storage: LocalStorage;
     readonly cluster: ClusterView;
     readonly feed: ChangeFeed;
     readonly featureVersion: number;
     readonly garbage: GcHold;
-    /** Present if the server has SQL threads. */
+    /** Present if the server may start SQL threads. */
     readonly threads: SqlThreads | undefined;
   };
   /** From 'standalone-binlog', unless the binlog is off. */

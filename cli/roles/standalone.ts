@@ -5,6 +5,7 @@ import { type Env, MemoryDisk, type Ts } from '../../base/index.ts';
 import { finishLog, gcLimitOf, openBinlogNode } from '../../binlog/index.ts';
 import { HeatHistory } from '../../dashboard/index.ts';
 import {
+  ChangeNotices,
   clusterViewOf,
   GARBAGE_COLLECTION,
   type GcOptions,
@@ -26,6 +27,9 @@ import { registerBinlogMetrics } from '../status/binlog-metrics.ts';
 import { registerHealthMetric } from '../status/health-metric.ts';
 import { exportMetric } from '../status/metric-definitions.ts';
 import { registerStoreMetrics } from '../status/store-metrics.ts';
+import { SqlThreads } from '../threads/sql-threads.ts';
+import { planSqlThreads } from '../threads/thread-memory.ts';
+import { ThreadPool } from '../threads/thread-pool.ts';
 
 async function openStoreFiles(
   { process, description, opened }: Assembly,
@@ -56,17 +60,26 @@ async function openStoreFiles(
   );
 }
 
-/** The storage of a server that runs on one thread. */
 async function openOwnStorage(
-  { process, opened }: Assembly,
-  { node, pd }: StandaloneStore,
+  assembly: Assembly,
+  standalone: StandaloneStore,
   neededByLog: () => Ts | undefined,
 ): Promise<Pick<Services['standaloneStore'], 'storage' | 'garbage' | 'threads'>> {
+  const { process, description, opened } = assembly;
   const { clock, timers } = process.env;
+  const { node, pd } = standalone;
+  const threadPlan = planSqlThreads(description, process.memory);
+  const threads = threadPlan && new SqlThreads(assembly, new ThreadPool(assembly, standalone, threadPlan));
+  const notices = threads && opened.add(new ChangeNotices(pd, timers));
   const garbage = new LocalGcHold();
-  const gc: GcOptions = { ...GARBAGE_COLLECTION, neededAfter: () => garbage.neededAfter(neededByLog()), localPd: pd };
-  const storage = opened.add(await openStorage({ host: node.host, oracle: pd, clock, timers, gc }));
-  return { storage, garbage, threads: undefined };
+  const gc: GcOptions = {
+    ...GARBAGE_COLLECTION,
+    neededAfter: () => garbage.neededAfter(neededByLog()),
+    advanceElsewhere: threads?.pool.reads.advance,
+    localPd: pd,
+  };
+  const storage = opened.add(await openStorage({ host: node.host, oracle: pd, clock, timers, gc, notices }));
+  return { storage, garbage, threads };
 }
 
 /** Rejects with StoreError or DiskError. */
@@ -83,10 +96,7 @@ async function openStore(assembly: Assembly): Promise<OpenedRole> {
   measureStoreMemory(memory, store);
   const hasLog = config.binlog.mode === 'on';
   const neededByLog = (): Ts | undefined => (hasLog ? gcLimitOf(assembly.find('standaloneBinlog')) : undefined);
-  const { storage, garbage, threads } =
-    description.sqlThreads === undefined
-      ? await openOwnStorage(assembly, standalone, neededByLog)
-      : await (await import('../threads/shared-storage.ts')).openSharedStorage(assembly, standalone, neededByLog);
+  const { storage, garbage, threads } = await openOwnStorage(assembly, standalone, neededByLog);
   const cluster = { ...clusterViewOf(pd), compact: localCompaction(store) };
   assembly.provide('standaloneStore', { env, storage, cluster, feed, featureVersion, garbage, threads });
   assembly.status.add({
@@ -123,8 +133,9 @@ function openSql(assembly: Assembly): Promise<OpenedRole> {
     assembly,
     {
       ...store,
-      isShared: threads !== undefined,
-      threads: threads?.peers,
+      isShared: false,
+      threads: threads?.pool.peers,
+      openDeployment: threads?.pool.deployment.open,
       binlog,
       certificateDisk: env.disk,
       registerMetrics: (metrics, timestamps) => {

@@ -1,7 +1,7 @@
 /** A SQL thread: a gateway that reads the store's memory, and serves the sockets that the store's thread gives it. */
 
 import { join } from 'node:path';
-import { pdGcBarrierHold } from '../../backup/index.ts';
+import { LocalGcHold } from '../../backup/index.ts';
 import {
   createLogger,
   type Env,
@@ -11,19 +11,18 @@ import {
   PeriodicTask,
   RECOVERED_BUG,
   ResourceStack,
-  randomHex,
   realEnv,
   reportBugsTo,
   reportIfBug,
-  startHeapGrowthTuning,
   type ThreadLink,
+  type Ts,
   withTimeout,
 } from '../../base/index.ts';
 import { ThreadLog } from '../../binlog/index.ts';
 import { type PdClient, ThreadTimestampOracle } from '../../pd/index.ts';
-import { LinkedPeers, SharedLogFile, SharedReplicas } from '../../sql/threads/index.ts';
-import { type ClusterView, clusterViewOf, GARBAGE_COLLECTION, openClusterStorage } from '../../tikv-lite/index.ts';
-import { ThreadStores } from '../../tikv-lite/threads/index.ts';
+import { LinkedPeers, SharedLogFile, SharedReplicas, ThreadDeployment } from '../../sql/threads/index.ts';
+import { type ClusterView, clusterViewOf } from '../../tikv-lite/index.ts';
+import { ThreadStorage, ThreadStores } from '../../tikv-lite/threads/index.ts';
 import { Assembly } from '../assembly/assembly.ts';
 import { sqlThreadMemorySettings } from '../memory-settings.ts';
 import { openMySqlService, type SqlFrontEndOptions } from '../sql-front-end.ts';
@@ -72,19 +71,24 @@ async function openClients(
   stores: ThreadStores,
 ): Promise<SqlFrontEndOptions> {
   const pd = pdOver(link, env, spec);
-  const threads = new LinkedPeers(spec.number, spec.sessionCounts, env.timers);
+  const threads = new LinkedPeers(spec.number, spec.counters, env.timers);
   threads.connect(0, link);
   const sharedReplicas = config.columnar.mode === 'on' ? opened.add(new SharedReplicas(link, env.timers)) : undefined;
   const binlog =
     spec.serverUuid === undefined ? undefined : opened.add(new ThreadLog(link, env.timers, spec.serverUuid));
+  const garbage = new LocalGcHold();
+  const neededAfter = (): Ts | undefined => garbage.neededAfter(undefined);
+  const storage = opened.add(new ThreadStorage({ ...env, link, pd, stores, safePoint: spec.safePoint, neededAfter }));
+  // The link delivers calls from here on, so all its services must have been added.
   await binlog?.refresh();
-  const gc = { ...GARBAGE_COLLECTION, isCollector: false };
   return {
-    storage: opened.add(openClusterStorage({ ...env, pd, stores, isOneProcess: true, gc })),
-    isShared: true,
+    storage,
+    isShared: false,
+    openDeployment: new ThreadDeployment(threads, spec.gatewayId).open,
+    featureVersion: spec.featureVersion,
     threads,
     cluster: { ...clusterViewOf(pd), compact: compactionOver(link, env) },
-    garbage: pdGcBarrierHold(pd, randomHex(env.random, 4)),
+    garbage,
     binlog,
     sharedReplicas,
     sharedLogFile: (number) => new SharedLogFile(link, number),
@@ -99,13 +103,12 @@ export async function runSqlThread({ port, data }: ParentThreadLink): Promise<vo
   const log = createLogger({ level: description.config.log.level }).child({ thread: spec.number });
   reportBugsTo((err) => log.error({ err }, RECOVERED_BUG));
   const withoutInit = { ...description.config, server: { ...description.config.server, init: '' } };
-  const { config, memory } = sqlThreadMemorySettings(withoutInit, plan, realEnv.host);
+  const { config, memory } = sqlThreadMemorySettings(withoutInit, spec, realEnv.host);
   const env: Env = { ...realEnv, host: memory.host };
   const opened = new ResourceStack();
   const assembly = new Assembly({ env, config, log, memory }, description, opened);
   const link = openLink(port, env.timers);
   const owner = link.notified<ServerService>(SERVER_SERVICE);
-  opened.add(startHeapGrowthTuning(env.host, env.timers));
   const cacheBytes = plan.parts.blockCache * MEGABYTE;
   const stores = opened.add(new ThreadStores({ ...env, link, memory: spec.writeLog, cacheBytes }));
   const { sql, server } = await openMySqlService(assembly, await openClients(assembly, link, spec, stores));
@@ -114,13 +117,14 @@ export async function runSqlThread({ port, data }: ParentThreadLink): Promise<vo
   const round = (): void =>
     owner.report({
       metrics: Object.fromEntries(readers.map(([name, read]) => [name, read()])),
+      heapBytes: env.host.heapUsedBytes(),
       storeRequests: stores.calls,
     });
   opened.add(new PeriodicTask({ timers: env.timers, intervalMs: REPORT_INTERVAL_MS, round })).start();
   port.onMessage((message) => {
-    if (!(message instanceof Uint8Array))
+    if (typeof message === 'object' && 'socket' in message!)
       server.acceptPaused((message as SocketMessage).socket.once('close', () => owner.socketClosed()));
   });
   link.serve<ThreadService>(THREAD_SERVICE, { stop: () => opened.close() });
-  owner.ready(sql.context.gateways.httpPeers!.gatewayId);
+  owner.ready();
 }

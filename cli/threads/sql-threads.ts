@@ -1,181 +1,110 @@
-/** The store's thread starts the SQL threads, serves their calls, gives them connections, and replaces one that dies. */
+/** The store's thread decides when SQL threads start, and which of them gets a new connection. */
 
 import type { Socket } from 'node:net';
-import {
-  type MetricValue,
-  pause,
-  reportIfBug,
-  startThread,
-  type Thread,
-  type ThreadLink,
-  withResolvers,
-  withTimeout,
-} from '../../base/index.ts';
-import { serveBinlog } from '../../binlog/index.ts';
-import { evictEndedGateways, LinkedPeers, ReplicaSharing, serveLogFiles } from '../../sql/threads/index.ts';
-import type { StandaloneStore } from '../../tikv-lite/index.ts';
-import type { SharedStore } from '../../tikv-lite/threads/index.ts';
+import { type MetricValue, reportIfBug, type TimerHandle, withResolvers } from '../../base/index.ts';
 import type { Assembly } from '../assembly/assembly.ts';
-import { SQL_THREAD_SCRIPT } from '../helper-settings.ts';
-import { planSqlThread } from '../memory-settings.ts';
 import type { FurtherThreads, MySqlService } from '../sql-front-end.ts';
-import { loadPasswordKey } from '../tls-files.ts';
-import { servesOnStoreThread } from './thread-count.ts';
-import {
-  openLink,
-  PD_SERVICE,
-  SERVER_SERVICE,
-  type ServerService,
-  type SocketMessage,
-  THREAD_SERVICE,
-  type ThreadFigures,
-  type ThreadService,
-  type ThreadSpec,
-} from './thread-protocol.ts';
+import { CONNECTIONS_PER_THREAD, threadsForConnections } from './thread-count.ts';
+import type { RunningThread, ThreadPool } from './thread-pool.ts';
+import type { ThreadFigures } from './thread-protocol.ts';
 
-/** A thread's heap may grow to this multiple of its share before the thread is ended. */
-const HEAP_LIMIT_FACTOR = 2;
-const RESTART_DELAY_MS = 1000;
-const STOP_TIMEOUT_MS = 10_000;
-
-interface RunningThread {
-  readonly thread: Thread;
-  readonly link: ThreadLink;
-  /** Set once it takes connections. */
-  gatewayId: string | undefined;
-  sockets: number;
-  figures: ThreadFigures | undefined;
-}
+/** The longest that a new connection waits for threads to start. */
+const MAX_CONNECTION_WAIT_MS = 3000;
+const RETRY_MS = 60_000;
 
 export class SqlThreads implements FurtherThreads {
-  readonly peers: LinkedPeers;
+  readonly pool: ThreadPool;
   readonly #assembly: Assembly;
-  readonly #standalone: StandaloneStore;
-  readonly #store: SharedStore;
-  readonly #running = new Set<RunningThread>();
   #first!: MySqlService;
-  #replicas: ReplicaSharing | undefined;
-  #isClosed = false;
+  /** The number of threads that run or are about to. */
+  #wanted = 0;
+  #retryAtMs = 0;
+  #lastGrowth: Promise<unknown> = Promise.resolve();
+  /** While threads start, the sockets that wait for them. A socket cannot move once it has been read. */
+  #waiting: { readonly sockets: Socket[]; readonly timer: TimerHandle } | undefined;
 
-  constructor(assembly: Assembly, standalone: StandaloneStore, store: SharedStore) {
-    const { sqlThreads = 0 } = assembly.description;
-    const sessionCounts = new Int32Array(new SharedArrayBuffer((sqlThreads + 1) * Int32Array.BYTES_PER_ELEMENT));
+  constructor(assembly: Assembly, pool: ThreadPool) {
     this.#assembly = assembly;
-    this.#standalone = standalone;
-    this.#store = store;
-    this.peers = new LinkedPeers(0, sessionCounts, assembly.process.env.timers);
+    this.pool = pool;
   }
 
-  /** Rejects if a thread ends before it is ready. */
+  /** With `--cores`, it waits for the threads, unless resumed DDL delays them. Rejects if one fails to start. */
   async start(first: MySqlService): Promise<void> {
-    const { process, description } = this.#assembly;
-    const { columnar, catalog } = first.sql;
     this.#first = first;
-    this.#replicas = columnar && new ReplicaSharing(columnar.replicas, catalog, process.env.timers);
-    // Each thread would otherwise generate its own keys on first use.
-    await first.certificate.current();
-    await loadPasswordKey(process.env.disk, description.directories.keys);
-    const starts = Array.from({ length: description.sqlThreads ?? 0 }, (_, at) => this.#startThread(at + 1));
-    if ((await Promise.all(starts)).includes(false)) throw new Error('a SQL thread failed to start');
+    if (this.#assembly.description.sqlThreads?.isAutomatic === true) return;
+    const delayed = withResolvers<boolean>();
+    const grown = this.#growTo(this.pool.plan.count, () => delayed.resolve(true));
+    if (!(await Promise.race([grown, delayed.promise]))) throw new Error('a SQL thread failed to start');
   }
 
-  /** A socket cannot move once it has been read, so it goes to the thread with the fewest, whatever their load. */
   readonly handOver = (socket: Socket): boolean => {
-    let best: RunningThread | undefined;
-    for (const one of this.#running)
-      if (one.gatewayId !== undefined && one.sockets < (best?.sockets ?? Number.POSITIVE_INFINITY)) best = one;
-    const takesClients = servesOnStoreThread(this.#assembly.process.config.server.cores);
-    if (best === undefined || (takesClients && this.#first.server.connectionCount <= best.sockets)) return false;
-    best.sockets++;
-    best.thread.send({ socket } satisfies SocketMessage, [socket]);
-    return true;
+    const { description, process } = this.#assembly;
+    const connections = this.#first.server.connectionCount + this.connectionsElsewhere() + 1;
+    if (description.sqlThreads?.isAutomatic === true && connections <= CONNECTIONS_PER_THREAD) return false;
+    const wanted = Math.min(this.pool.plan.count, threadsForConnections(connections));
+    if (wanted > this.#wanted && process.env.clock.monotonicMs() >= this.#retryAtMs) {
+      const timer = process.env.timers.after(MAX_CONNECTION_WAIT_MS, this.#stopWaiting);
+      this.#waiting?.timer.cancel();
+      this.#waiting = { sockets: this.#waiting?.sockets ?? [], timer };
+      void this.#growTo(wanted, this.#stopWaiting).then(() => this.#wanted > wanted || this.#stopWaiting());
+    }
+    return this.#waiting?.sockets.push(socket) !== undefined || this.#sendToThread(socket);
   };
 
-  readonly connectionsElsewhere = (): number => [...this.#running].reduce((sum, { sockets }) => sum + sockets, 0);
+  /** Chooses the thread with the fewest sockets, whatever their load. Returns false if that is this one. */
+  #sendToThread(socket: Socket): boolean {
+    let best: RunningThread | undefined;
+    for (const one of this.pool.running)
+      if (one.isReady && one.sockets < (best?.sockets ?? Number.POSITIVE_INFINITY)) best = one;
+    const takesClients = this.#assembly.description.sqlThreads?.hasDedicatedStore === false;
+    if (best === undefined || (takesClients && this.#first.server.connectionCount <= best.sockets)) return false;
+    this.pool.send(best, socket);
+    return true;
+  }
+
+  readonly #stopWaiting = (): void => {
+    const { sockets = [], timer } = this.#waiting ?? {};
+    this.#waiting = undefined;
+    timer?.cancel();
+    for (const socket of sockets) if (!this.#sendToThread(socket)) this.#first.server.acceptPaused(socket);
+  };
+
+  /** Returns whether the threads are ready. `onDelay` is called if they have to wait for DDL or locks. */
+  #growTo(count: number, onDelay: () => void): Promise<boolean> {
+    const { env, log } = this.#assembly.process;
+    this.#wanted = count;
+    const grown = this.pool.growTo(count, this.#first, onDelay).catch((error: unknown) => {
+      reportIfBug(error);
+      log.warn({ err: error }, 'failed to start SQL threads; will retry');
+      this.#wanted = 0;
+      this.#retryAtMs = env.clock.monotonicMs() + RETRY_MS;
+      return true;
+    });
+    this.#lastGrowth = Promise.all([this.#lastGrowth, grown]);
+    return grown;
+  }
+
+  readonly connectionsElsewhere = (): number =>
+    this.connectionCounts().reduce((sum, count) => sum + count, this.#waiting?.sockets.length ?? 0);
+
+  connectionCounts(): readonly number[] {
+    return [...this.pool.running].filter(({ isReady }) => isReady).map(({ sockets }) => sockets);
+  }
 
   readonly metricValues = (name: string): readonly MetricValue[] =>
-    [...this.#running].flatMap(({ figures }) => figures?.metrics[name] ?? []);
+    [...this.pool.running].flatMap(({ figures }) => figures?.metrics[name] ?? []);
 
   /** Returns how many requests the SQL threads have served from shared memory, and how many they have sent to the store. */
   storeRequests(): ReadonlyMap<string, number> {
     const sum = (kind: keyof ThreadFigures['storeRequests']): number =>
-      [...this.#running].reduce((total, { figures }) => total + (figures?.storeRequests[kind] ?? 0), 0);
+      [...this.pool.running].reduce((total, { figures }) => total + (figures?.storeRequests[kind] ?? 0), 0);
     return new Map((['local', 'remote'] as const).map((kind) => [kind, sum(kind)]));
   }
 
   async close(): Promise<void> {
-    this.#isClosed = true;
-    const stop = async ({ thread, link, gatewayId }: RunningThread): Promise<void> => {
-      const stopped = gatewayId === undefined ? undefined : link.remote<ThreadService>(THREAD_SERVICE).stop();
-      if (stopped !== undefined)
-        await withTimeout(this.#assembly.process.env.timers, STOP_TIMEOUT_MS, stopped.catch(reportIfBug));
-      thread.close();
-      await thread.ending;
-    };
-    await Promise.all([...this.#running].map(stop));
-    this.#replicas?.close();
-  }
-
-  /** Returns whether the thread has become ready. */
-  #startThread(number: number): Promise<boolean> {
-    const { process, description } = this.#assembly;
-    const plan = planSqlThread(description, process.memory);
-    const spec: ThreadSpec = {
-      number,
-      description,
-      plan,
-      clusterId: this.#standalone.pd.clusterId,
-      serverUuid: this.#first.sql.context.binlog?.serverUuid,
-      writeLog: this.#store.memory,
-      timestamps: this.#standalone.shareTimestamps(),
-      sessionCounts: this.peers.sessionCounts,
-    };
-    const thread = startThread(SQL_THREAD_SCRIPT, HEAP_LIMIT_FACTOR * plan.parts.heap, spec);
-    const link = openLink(thread, process.env.timers);
-    const running: RunningThread = { thread, link, gatewayId: undefined, sockets: 0, figures: undefined };
-    const ready = withResolvers<boolean>();
-    const endings = this.#serve(running, () => ready.resolve(true));
-    this.peers.connect(number, link);
-    this.#running.add(running);
-    void thread.ending.then(async ({ lastWords }) => {
-      this.#running.delete(running);
-      link.close();
-      for (const ended of endings) ended?.();
-      Atomics.store(this.peers.sessionCounts, number, 0);
-      ready.resolve(false);
-      if (this.#isClosed) return;
-      if (running.gatewayId === undefined) process.log.error({ reason: lastWords }, 'a SQL thread failed to start');
-      else await this.#replace(number, running.gatewayId, lastWords);
-    });
-    return ready.promise;
-  }
-
-  /** Returns the functions to call when the thread has ended. */
-  #serve(running: RunningThread, onReady: () => void): readonly ((() => void) | undefined)[] {
-    const { link } = running;
-    const { binlog, logs } = this.#first.sql.context;
-    const { cluster } = this.#assembly.need('standaloneStore');
-    link.serve(PD_SERVICE, this.#standalone.pd);
-    link.serve<ServerService>(SERVER_SERVICE, {
-      ready: (gatewayId) => {
-        running.gatewayId = gatewayId;
-        onReady();
-      },
-      socketClosed: () => void running.sockets--,
-      report: (figures) => {
-        running.figures = figures;
-      },
-      compact: (ranges) => cluster.compact!(ranges, () => undefined),
-    });
-    serveLogFiles(link, logs);
-    return [this.#store.serve(link), binlog && serveBinlog(link, binlog), this.#replicas?.serve(link)];
-  }
-
-  async #replace(number: number, gatewayId: string, reason: string): Promise<void> {
-    const { env, log } = this.#assembly.process;
-    log.error({ thread: number, reason }, 'a SQL thread ended, and its connections were closed; starting another');
-    // If this fails, the others wait until its lease has expired.
-    await evictEndedGateways(env, this.#assembly.need('standaloneStore').storage, gatewayId).catch(reportIfBug);
-    while (!this.#isClosed && !(await this.#startThread(number))) await pause(env.timers, RESTART_DELAY_MS);
+    for (const socket of this.#waiting?.sockets.splice(0) ?? []) socket.destroy();
+    this.#stopWaiting();
+    await this.pool.stop();
+    await this.#lastGrowth;
   }
 }

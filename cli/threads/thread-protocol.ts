@@ -11,10 +11,11 @@ import {
   ThreadLink,
   type ThreadPort,
   type Timers,
+  type Ts,
 } from '../../base/index.ts';
 import { SqlError } from '../../engine/index.ts';
 import { PdError } from '../../pd/index.ts';
-import { ColumnarUnavailableError } from '../../sql/threads/index.ts';
+import { ColumnarUnavailableError, type PeerCounters } from '../../sql/threads/index.ts';
 import { type ClusterView, TransactionError } from '../../tikv-lite/index.ts';
 import { type LogMemory, RegionError } from '../../tikv-lite/threads/index.ts';
 import type { ProcessDescription } from '../assembly/description.ts';
@@ -25,24 +26,29 @@ export const [PD_SERVICE, SERVER_SERVICE, THREAD_SERVICE] = ['pd', 'server', 'th
 export interface ThreadSpec {
   /** From 1 on. */
   readonly number: number;
+  readonly gatewayId: string;
   readonly description: ProcessDescription;
   readonly plan: MemoryPlan;
+  readonly serverPlan: MemoryPlan;
   readonly clusterId: bigint;
+  readonly featureVersion: number;
+  readonly safePoint: Ts;
   /** Undefined if the binlog is off. */
   readonly serverUuid: string | undefined;
   readonly writeLog: LogMemory;
   readonly timestamps: BigUint64Array;
-  readonly sessionCounts: Int32Array;
+  readonly counters: PeerCounters;
 }
 
 export interface ThreadFigures {
   readonly metrics: Readonly<Record<string, MetricValue>>;
+  readonly heapBytes: number;
   readonly storeRequests: { readonly local: number; readonly remote: number };
 }
 
 /** Served by the store's thread. */
 export interface ServerService {
-  ready(gatewayId: string): void;
+  ready(): void;
   socketClosed(): void;
   report(figures: ThreadFigures): void;
   compact(ranges: readonly KeyRange[]): ReturnType<NonNullable<ClusterView['compact']>>;

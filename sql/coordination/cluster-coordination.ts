@@ -5,11 +5,13 @@ import type { Storage } from '../../tikv-lite/index.ts';
 import { CatalogLink } from './catalog-link.ts';
 import type { Coordination } from './coordination.ts';
 import { CounterOwners } from './ids/counter-owners.ts';
+import { Counters } from './ids/counters.ts';
 import { IdAllocator } from './ids/id-allocator.ts';
 import { PeerIdRanges } from './ids/peer-ranges.ts';
 import type { SequencerLink } from './ids/sequencer-link.ts';
 import { ClusterUserLocks } from './locks/cluster-user-locks.ts';
-import { DdlClaims } from './locks/ddl-claims.ts';
+import { DdlClaims, type DdlClaimsOptions } from './locks/ddl-claims.ts';
+import type { LockOptions } from './locks/explicit-locks.ts';
 import { createLocks } from './locks/locks.ts';
 import { MetadataLocks } from './locks/metadata-locks.ts';
 import { PublishedLocks } from './locks/published-locks.ts';
@@ -43,26 +45,52 @@ export interface ClusterCoordination extends Coordination {
   readonly settings: LeasedSettings;
 }
 
-export function clusterCoordination(options: ClusterCoordinationOptions): ClusterCoordination {
-  const { env, storage, hasClients, sequencerLink, logger } = options;
+export interface GatewayServices {
+  readonly link: CatalogLink;
+  readonly gateway: Omit<LockOptions, 'others'> & Pick<ClusterCoordination, 'membership' | 'lease' | 'rpc'>;
+  readonly followers: {
+    readonly schema: SchemaSync;
+    readonly settings: LeasedSettings;
+    readonly claims: DdlClaims;
+    readonly explicitLocks: PublishedLocks;
+    readonly rpc: GatewayRpc;
+  };
+}
+
+/** Returns the services that work with the records of all gateways. They do nothing until the lease is started. */
+export function gatewayServices(
+  options: ClusterCoordinationOptions,
+  membership: Membership,
+  onClaimEnded: DdlClaimsOptions['onClaimEnded'],
+): GatewayServices {
+  const { env, storage, hasClients, sequencerLink } = options;
   const { clock, timers } = env;
   const link = new CatalogLink();
-  const membership = new Membership(env, storage);
   const lease = new GatewayLease({ ...options, membership, sequencer: sequencerLink?.endpoint });
   const rpc = new GatewayRpc(env, storage, membership);
-  const leasedStorage = new SchemaLeaseStorage(storage, lease);
   const metadataLocks = new MetadataLocks({ clock, timers, version: () => link.schemaVersion });
   const gateway = { clock, timers, storage, membership, lease, rpc, metadataLocks, serverLocks: new ServerLocks(env) };
   const schema = new SchemaSync({ ...gateway, link });
-  const claims = new DdlClaims({ ...gateway, onClaimEnded: (tableId) => link.catalog.dropCachedIdRanges(tableId) });
-  const explicitLocks = new PublishedLocks(gateway);
+  const claims = new DdlClaims({ ...gateway, onClaimEnded });
   const settings = new LeasedSettings({ ...gateway, schema, hasClients });
+  return { link, gateway, followers: { schema, settings, claims, explicitLocks: new PublishedLocks(gateway), rpc } };
+}
+
+export function clusterCoordination(options: ClusterCoordinationOptions): ClusterCoordination {
+  const { env, storage, sequencerLink, logger } = options;
+  const membership = new Membership(env, storage);
+  const dropRanges = (tableId: number): void => link.catalog.dropCachedIdRanges(tableId);
+  const { link, gateway, followers } = gatewayServices(options, membership, dropRanges);
+  const { lease, rpc } = gateway;
+  const { schema, settings, claims, explicitLocks } = followers;
+  const leasedStorage = new SchemaLeaseStorage(storage, lease);
   const locks = createLocks({ ...gateway, others: explicitLocks }, claims, link);
-  const ids = new IdAllocator(storage, {
-    gatewayId: membership.gatewayId,
-    owners: new CounterOwners({ ...gateway, link: sequencerLink, logger }),
-    peersOf: (counters) => new PeerIdRanges(gateway, counters),
-    lease,
+  const owners = new CounterOwners({ ...gateway, link: sequencerLink, logger });
+  const counters = new Counters(storage, owners, membership.gatewayId);
+  const ids = new IdAllocator(counters, { isRemote: true, peers: new PeerIdRanges(gateway, counters) });
+  lease.onLeaseLost(() => {
+    counters.forgetAll();
+    return false;
   });
   return {
     isShared: true,
@@ -80,7 +108,7 @@ export function clusterCoordination(options: ClusterCoordinationOptions): Cluste
     rpc,
     start: (catalog) => {
       link.attach(catalog);
-      return lease.start({ schema, settings, claims, explicitLocks, rpc });
+      return lease.start(followers);
     },
     close: async () => {
       await ids.close();

@@ -17,6 +17,8 @@ import type { SettingsSync } from './settings/settings-sync.ts';
 export interface Coordination {
   /** Whether other servers use the storage. Only an algorithm that has additional steps in a cluster may test it. */
   readonly isShared: boolean;
+  /** Runs `work`, during which `isShared` does not change. Absent where it never does. */
+  whileMembersStay?<Result>(work: () => Promise<Result>): Promise<Result>;
   /** The storage for statements. On a gateway, its reads and commits stay within the schema lease. */
   readonly storage: Storage;
   /** Identifies a gateway in records that are valid only while it stays registered. A single server has none. */

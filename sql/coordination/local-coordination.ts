@@ -4,6 +4,7 @@ import type { Clock, Timers } from '../../base/index.ts';
 import type { Storage } from '../../tikv-lite/index.ts';
 import { CatalogLink } from './catalog-link.ts';
 import type { Coordination } from './coordination.ts';
+import { Counters } from './ids/counters.ts';
 import { IdAllocator } from './ids/id-allocator.ts';
 import { NO_OTHER_GATEWAYS } from './locks/explicit-locks.ts';
 import { LocalUserLocks } from './locks/local-user-locks.ts';
@@ -24,7 +25,7 @@ export function localCoordination(
   const link = new CatalogLink();
   const metadataLocks = new MetadataLocks({ clock, timers, version: () => link.schemaVersion });
   const local = { clock, timers, storage, metadataLocks, serverLocks: new ServerLocks({ clock, timers }) };
-  const ids = new IdAllocator(storage);
+  const ids = new IdAllocator(new Counters(storage, undefined, ''));
   return {
     isShared: false,
     storage,

@@ -1,7 +1,7 @@
-/** What makes the SQL layers of several threads one server. Other processes do not load it. */
+/** What makes the SQL layers of several threads one server. */
 
-export { evictEndedGateways } from '../coordination/membership/membership.ts';
 export { ColumnarUnavailableError } from '../offload/failure.ts';
-export { LinkedPeers } from './linked-peers.ts';
+export { LinkedPeers, newPeerCounters, type PeerCounters } from './linked-peers.ts';
 export { SharedLogFile, serveLogFiles } from './shared-logs.ts';
 export { ReplicaSharing, SharedReplicas } from './shared-replicas.ts';
+export { ThreadDeployment } from './thread-deployment.ts';

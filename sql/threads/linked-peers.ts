@@ -1,49 +1,107 @@
 /** `PeerThreads` over the links between the first thread and each other. The first thread relays between the others. */
 
-import { recoverWith, type ThreadLink, type Timers, withTimeout } from '../../base/index.ts';
+import { defined, recoverWith, type ThreadLink, type Timers, withTimeout } from '../../base/index.ts';
 import type { PeerThreads } from '../session/monitoring/peer-threads.ts';
 
 const PEER_SERVICE = 'peer';
 const ANSWER_TIMEOUT_MS = 3000;
+/** Memory is published in this unit, so that small statements do not write to memory that other cores read. */
+const MEMORY_UNIT_BYTES = 256 * 1024;
 
 interface PeerService {
   ask(thread: number, topic: string, question: unknown): unknown;
 }
 
-export class LinkedPeers implements PeerThreads {
-  /** The number of sessions of each thread. */
-  readonly sessionCounts: Int32Array;
-  readonly #own: number;
-  readonly #timers: Timers;
-  readonly #links = new Map<number, PeerService>();
-  readonly #handlers = new Map<string, (question: never) => unknown>();
+/** The counters that all threads share. The arrays of several elements have one for each thread. */
+export interface PeerCounters {
+  readonly lastConnectionId: Uint32Array;
+  readonly sessions: Int32Array;
+  readonly memoryUnits: Int32Array;
+}
 
-  /** The first thread has the number 0. */
-  constructor(own: number, sessionCounts: Int32Array, timers: Timers) {
-    this.#own = own;
-    this.sessionCounts = sessionCounts;
+export function newPeerCounters(threads: number): PeerCounters {
+  const words = (count: number): SharedArrayBuffer => new SharedArrayBuffer(count * Int32Array.BYTES_PER_ELEMENT);
+  return {
+    lastConnectionId: new Uint32Array(words(1)),
+    sessions: new Int32Array(words(threads)),
+    memoryUnits: new Int32Array(words(threads)),
+  };
+}
+
+export class LinkedPeers implements PeerThreads {
+  /** The number of this thread. The first has 0. */
+  readonly own: number;
+  readonly counters: PeerCounters;
+  readonly #timers: Timers;
+  readonly #links = new Map<number, { readonly link: ThreadLink; readonly peer: PeerService }>();
+  readonly #handlers = new Map<string, (question: never) => unknown>();
+  readonly #services: ((link: ThreadLink) => () => void)[] = [];
+
+  constructor(own: number, counters: PeerCounters, timers: Timers) {
+    this.own = own;
+    this.counters = counters;
     this.#timers = timers;
   }
 
-  connect(thread: number, link: ThreadLink): void {
+  /** Adds a service for the threads that connect later. It returns the function to call when one has ended. */
+  serveEach(serve: (link: ThreadLink) => () => void): void {
+    this.#services.push(serve);
+  }
+
+  /** Returns the function to call when the thread has ended. */
+  connect(thread: number, link: ThreadLink): () => void {
     link.serve<PeerService>(PEER_SERVICE, { ask: (to, topic, question) => this.#route(to, topic, question) });
-    this.#links.set(thread, link.remote<PeerService>(PEER_SERVICE));
+    this.#links.set(thread, { link, peer: link.remote<PeerService>(PEER_SERVICE) });
+    const endings = this.#services.map((serve) => serve(link));
+    return () => {
+      this.#links.delete(thread);
+      for (const counts of [this.counters.sessions, this.counters.memoryUnits]) Atomics.store(counts, thread, 0);
+      for (const ended of endings) ended();
+    };
   }
 
   get isFirst(): boolean {
-    return this.#own === 0;
+    return this.own === 0;
+  }
+
+  get linkToFirst(): ThreadLink {
+    return defined(this.#links.get(0), 'this is not the first thread').link;
+  }
+
+  newConnectionId(): number {
+    return Atomics.add(this.counters.lastConnectionId, 0, 1) || this.newConnectionId();
   }
 
   get sessionsElsewhere(): number {
-    return this.#others().reduce((sum, thread) => sum + Atomics.load(this.sessionCounts, thread), 0);
+    return this.#sumOfOthers(this.counters.sessions);
   }
 
   noteSessions(count: number): void {
-    Atomics.store(this.sessionCounts, this.#own, count);
+    Atomics.store(this.counters.sessions, this.own, count);
+  }
+
+  get statementBytesElsewhere(): number {
+    return this.#sumOfOthers(this.counters.memoryUnits) * MEMORY_UNIT_BYTES;
+  }
+
+  noteStatementBytes(bytes: number): void {
+    const units = Math.floor(bytes / MEMORY_UNIT_BYTES);
+    if (this.counters.memoryUnits[this.own] !== units) Atomics.store(this.counters.memoryUnits, this.own, units);
+  }
+
+  #sumOfOthers(counts: Int32Array): number {
+    let sum = 0;
+    for (let thread = 0; thread < counts.length; thread++) if (thread !== this.own) sum += counts[thread]!;
+    return sum;
   }
 
   answer<Question>(topic: string, handler: (question: Question) => unknown): void {
     this.#handlers.set(topic, handler);
+  }
+
+  /** Waits without a time limit. On the first thread, it calls its own handler. */
+  async askFirst<Answer>(topic: string, question?: unknown): Promise<Answer> {
+    return this.#route(0, topic, question) as Answer;
   }
 
   async askAll<Answer>(topic: string, question?: unknown): Promise<readonly Answer[]> {
@@ -59,19 +117,18 @@ export class LinkedPeers implements PeerThreads {
     });
   }
 
-  #others(): readonly number[] {
-    return [...this.sessionCounts.keys()].filter((thread) => thread !== this.#own);
-  }
-
   #askOthers(topic: string, question: unknown): readonly Promise<unknown>[] {
-    return this.#others().map((thread) => {
-      const answer = Promise.resolve(this.#route(thread, topic, question)).catch(recoverWith(() => undefined));
-      return withTimeout(this.#timers, ANSWER_TIMEOUT_MS, answer);
-    });
+    const threads = this.isFirst ? this.#links.keys() : this.counters.sessions.keys();
+    return [...threads]
+      .filter((thread) => thread !== this.own)
+      .map((thread) => {
+        const answer = Promise.resolve(this.#route(thread, topic, question)).catch(recoverWith(() => undefined));
+        return withTimeout(this.#timers, ANSWER_TIMEOUT_MS, answer);
+      });
   }
 
   #route(thread: number, topic: string, question: unknown): unknown {
-    if (thread === this.#own) return this.#handlers.get(topic)?.(question as never);
-    return this.#links.get(this.#own === 0 ? thread : 0)?.ask(thread, topic, question);
+    if (thread === this.own) return this.#handlers.get(topic)?.(question as never);
+    return this.#links.get(this.isFirst ? thread : 0)?.peer.ask(thread, topic, question);
   }
 }

@@ -10,6 +10,7 @@ import { canMoveSockets } from '../../base/index.ts';
 import { type ServerProcess, startServer } from '../support/server-process.ts';
 import { eventually } from '../upgrade/followers.ts';
 import { columnOf } from './local-nodes/local-server.ts';
+import { threadConnections } from './thread-connections.ts';
 
 const THREADS = 4;
 let directory: string;
@@ -50,9 +51,6 @@ async function metricOf(name: string): Promise<number> {
   );
 }
 
-/** A connection id begins with the id of its gateway. */
-const threadOf = ({ threadId }: Connection): number => threadId >>> 21;
-
 describe('SQL threads', { skip: !canMoveSockets() && 'this Node.js cannot move sockets' }, () => {
   before(async () => {
     directory = await mkdtemp(join(tmpdir(), 'shoal-threads-'));
@@ -69,7 +67,7 @@ describe('SQL threads', { skip: !canMoveSockets() && 'this Node.js cannot move s
   });
 
   test('connections are spread, and each sees what another has been acknowledged', async () => {
-    assert.equal(new Set(clients.map(threadOf)).size, THREADS);
+    assert.deepEqual(await threadConnections(server), [0, 1, 1, 1, 1]);
     for (let step = 1; step <= 40; step++) {
       const [writer, reader] = [clients[step % THREADS]!, clients[(step + 1) % THREADS]!];
       await writer.query(`UPDATE t SET v = ${step} WHERE id = 1; INSERT INTO t (v) VALUES (NULL)`);
@@ -115,10 +113,27 @@ describe('SQL threads', { skip: !canMoveSockets() && 'this Node.js cannot move s
       await eventually(async () => assert.ok((await served()) >= servedBefore + times));
       return (await sent()) - sentBefore;
     };
-    // Threads renew their leases meanwhile.
+    // Threads store their row counts meanwhile.
     await eventually(async () => assert.ok((await countDuring('SELECT SUM(v) FROM t WHERE id < 30;', 500)) < 50));
     const messages = await countDuring('BEGIN; UPDATE t SET v = v + 1 WHERE id = 1; COMMIT;', 200);
     assert.ok(messages < 2.4 * 200, `${messages} messages`);
+  });
+
+  test('ids and row order are those of one server', async () => {
+    await clients[0]!.query('CREATE TABLE heap (a INT); CREATE TABLE ids (id INT PRIMARY KEY AUTO_INCREMENT)');
+    for (let step = 0; step < 8; step++)
+      await clients[step % THREADS]!.query(
+        `INSERT INTO heap VALUES (${2 * step}), (${2 * step + 1}); INSERT INTO ids VALUES ()`,
+      );
+    assert.deepEqual(await columnOf(clients[0]!, 'SELECT a FROM heap'), [...Array(16).keys()]);
+    await clients[1]!.query('DELETE FROM ids WHERE id > 2; ALTER TABLE ids AUTO_INCREMENT = 5');
+    await clients[2]!.query('INSERT INTO ids VALUES (NULL), (7)');
+    await clients[3]!.query('INSERT INTO ids VALUES (), ()');
+    await clients[0]!.query('DELETE FROM ids WHERE id = 9');
+    await restart('kill');
+    await clients[1]!.query('INSERT INTO ids VALUES ()');
+    assert.deepEqual(await columnOf(clients[0]!, 'SELECT id FROM ids'), [1, 2, 5, 7, 8, 10]);
+    assert.deepEqual(clients.map(({ threadId }) => threadId).sort(), [1, 2, 3, 4]);
   });
 
   test('failed logins and the resource limits of an account count on all threads', async () => {
@@ -173,6 +188,11 @@ describe('SQL threads', { skip: !canMoveSockets() && 'this Node.js cannot move s
     );
     for (const client of [a, b]) await client.query('ROLLBACK');
     assert.deepEqual([await one(a, "SELECT GET_LOCK('l', 0)"), await one(b, "SELECT GET_LOCK('l', 0)")], [1, 0]);
+    const queued = one(b, "SELECT GET_LOCK('l', 60)");
+    const waiters = "SELECT COUNT(*) FROM performance_schema.metadata_locks WHERE lock_status = 'PENDING'";
+    await eventually(async () => assert.equal(await one(c, waiters), 1));
+    assert.equal(await one(c, "SELECT IS_USED_LOCK('l')"), a.threadId);
+    assert.deepEqual([await one(a, "SELECT RELEASE_LOCK('l')"), await queued], [1, 1]);
     await a.query("XA START 'x'; UPDATE t SET w = 8 WHERE id = 1; XA END 'x'; XA PREPARE 'x'");
     assert.equal(await one(c, 'SELECT w FROM t WHERE id = 1'), 7);
     await b.query("XA COMMIT 'x'");
@@ -240,11 +260,7 @@ describe('SQL threads', { skip: !canMoveSockets() && 'this Node.js cannot move s
     assert.equal(await one(others[0], 'SELECT w FROM t WHERE id = 1'), 106);
     assert.equal(await one(others[0], "SELECT GET_LOCK('of the dead', 60)"), 1);
     await others[0].query('ALTER TABLE t ADD KEY (w)');
-    await eventually(async () => {
-      const client = await connect();
-      await client.end();
-      assert.ok(!others.map(threadOf).includes(threadOf(client)), 'another thread takes its place');
-    });
+    await eventually(async () => assert.deepEqual(await threadConnections(server), [0, 1, 1, 1, 0]));
   });
 
   test('after kill -9, the directory opens with any number of cores', async () => {

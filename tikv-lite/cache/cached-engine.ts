@@ -79,7 +79,7 @@ export class CachedEngine implements KvEngine, KvCache {
   /** Covers cached keys only. */
   readonly tombstones = new TombstoneRanges();
   readonly #inner: KvEngine;
-  readonly #cache: RangeCache;
+  #cache: RangeCache;
   readonly #range: KeyRange;
   readonly #bulkWrites: number;
   readonly #rewrittenBy: CachedEngineOptions['rewrittenBy'];
@@ -100,6 +100,11 @@ export class CachedEngine implements KvEngine, KvCache {
 
   get inner(): KvEngine {
     return this.#inner;
+  }
+
+  /** Continues with an empty cache, because the pages of a cache are freed only all together. */
+  replaceCache(quotaBytes: number): void {
+    if (quotaBytes !== this.#cache.quotaBytes) this.#cache = new RangeCache(quotaBytes);
   }
 
   get state(): KvEngineState {

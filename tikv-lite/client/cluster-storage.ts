@@ -15,7 +15,6 @@ import { NodeStores } from './node-stores.ts';
 import { OutageCauses } from './outage-causes.ts';
 import { ReaderGcBarrier } from './reader-barrier.ts';
 import { RegionCache, type RegionCacheOptions } from './region-cache.ts';
-import type { RegionRouter } from './region-router.ts';
 import { SafePointLease } from './safe-point-lease.ts';
 import { SameZoneStores } from './same-zone-stores.ts';
 import { hasPrewrittenLocks } from './settle-locks.ts';
@@ -27,8 +26,6 @@ import { tikvTraits } from './traits/tikv-traits.ts';
 export interface ClusterStorageOptions extends Omit<RegionCacheOptions, 'causes' | 'isNear'> {
   /** The store in this process, if it is a node. */
   readonly ownStore?: OwnStore | undefined;
-  /** The only store belongs to this process, and every thread reads it directly. */
-  readonly isOneProcess?: boolean | undefined;
   /** The stores are TiKV, which lacks Shoal's extensions. */
   readonly isTikv?: boolean | undefined;
   /** Transactions commit the order of their changes, which a binlog needs on TiKV (`order-records.ts`). */
@@ -70,7 +67,6 @@ export class ClusterStorage extends ClientStorage {
   readonly regions: RegionCache;
   readonly notices: ChangeNotices;
   readonly sequencer: PdClient | undefined;
-  readonly #isOneProcess: boolean;
   readonly #node: NodeStores | undefined;
   readonly #outageCauses: OutageCauses;
   readonly #pd: PdClient;
@@ -81,16 +77,7 @@ export class ClusterStorage extends ClientStorage {
   #safePointRequest: Promise<void> | undefined;
 
   constructor(options: ClusterStorageOptions) {
-    const {
-      pd,
-      clock,
-      timers,
-      random,
-      gc,
-      isTikv = false,
-      isOneProcess = false,
-      safePointTimes = SAFE_POINT_TIMES,
-    } = options;
+    const { pd, clock, timers, random, gc, isTikv = false, safePointTimes = SAFE_POINT_TIMES } = options;
     const near = options.zone === undefined ? undefined : new SameZoneStores(pd, timers, options.zone);
     const causes = new OutageCauses(clock, options.stores);
     const own = options.ownStore;
@@ -98,16 +85,10 @@ export class ClusterStorage extends ClientStorage {
     const stores = isTikv ? new TikvStores(options.stores) : (node ?? options.stores);
     const regions = new RegionCache({ ...options, stores, causes, isNear: (storeId) => near?.has(storeId) === true });
     const localReads = own && node && new LocalReads({ own, stores: node, leaders: regions, clock, timers });
-    const unbatched: RegionRouter = {
-      prefersBatches: false,
-      hasShortcuts: true,
-      locate: (key) => regions.locate(key),
-      onRequestFailed: (region, error) => regions.onRequestFailed(region, error),
-    };
     super({
       router: regions,
-      intentAttacher: new IntentAttacher(regions, own ?? options.stores),
-      localReadRouter: isOneProcess ? () => unbatched : localReads && ((ts) => localReads.routerAt(ts)),
+      intentAttacher: new IntentAttacher(regions, own),
+      localReadRouter: localReads && ((ts) => localReads.routerAt(ts)),
       traits: isTikv ? tikvTraits(options.stores.tikvDialect) : shoalTraits({ kind: 'cluster' }),
       recordsOrder: options.recordsOrder === true,
       oracle: clusterOracle(pd, { timers, random }, causes),
@@ -128,7 +109,6 @@ export class ClusterStorage extends ClientStorage {
       ),
     });
     this.isTikv = isTikv;
-    this.#isOneProcess = isOneProcess;
     this.regions = regions;
     this.notices = new ChangeNotices(pd, timers);
     this.sequencer = isTikv ? undefined : pd;
@@ -146,10 +126,6 @@ export class ClusterStorage extends ClientStorage {
     const name = `shoal-readers ${randomHex(random, 8)}`;
     const needed = (): Promise<Ts> => this.garbage.oldestRequiredTs();
     this.#gcBarrier = new ReaderGcBarrier({ pd, timers, name, intervalMs: gc.intervalMs, needed });
-  }
-
-  override get pushesDown(): boolean {
-    return !this.#isOneProcess;
   }
 
   /** Also waits until the safe point is known, because every transaction begins here and must not read before that. */

@@ -47,8 +47,10 @@ export interface GcOptions extends Partial<Retention> {
   readonly intervalMs: number;
   /** Versions above it stay, however old they are, for a binlog or backup in this process; undefined: nothing is needed. */
   readonly neededAfter?: (() => Ts | undefined) | undefined;
-  /** Replaces the election among the threads of one process, where only one knows what the binlog needs. */
+  /** False on a SQL thread, which runs no rounds and only reports what its readers need. */
   readonly isCollector?: boolean;
+  /** Makes the SQL threads reject reads below `wanted`, or below an earlier timestamp that they need. Returns that timestamp. */
+  readonly advanceElsewhere?: ((wanted: Ts) => Promise<Ts>) | undefined;
   /** In one process: the PD that gets the safe point before a round, so that the change feed refuses what is gone. */
   readonly localPd?: Pick<PdClient, 'advanceTxnSafePoint' | 'getGcState'> | undefined;
 }
@@ -94,7 +96,7 @@ export class GarbageCollector implements GarbageCollection {
     this.#storage = storage;
     this.#options = options;
     this.#authority = authority;
-    if (options === undefined) return;
+    if (options === undefined || options.isCollector === false) return;
     this.#election =
       authority && new CollectorElection(MISSED_ROUNDS_BEFORE_TAKEOVER * (options.intervalMs + authority.graceMs));
     const round = (): Promise<void> => this.#runRound();
@@ -252,11 +254,13 @@ export class GarbageCollector implements GarbageCollection {
   }
 
   async #runRound(): Promise<void> {
-    const wanted = await this.oldestRequiredTs();
+    let wanted = await this.oldestRequiredTs();
+    const elsewhere = await this.#options?.advanceElsewhere?.(wanted);
+    // A read may have begun here in the meantime.
+    if (elsewhere !== undefined) wanted = await this.oldestRequiredTs();
+    if (elsewhere !== undefined && elsewhere < wanted) wanted = elsewhere;
     const state = await this.#authority?.pd.getGcState();
-    const isElected =
-      this.#options?.isCollector ??
-      (state && this.#election?.isElected(state.txnSafePoint, wanted, this.#context.clock.monotonicMs()));
+    const isElected = state && this.#election?.isElected(state.txnSafePoint, wanted, this.#context.clock.monotonicMs());
     if (isElected !== false && wanted > this.#context.garbage.safePoint) await this.collect(wanted);
     else await this.#callListeners();
   }

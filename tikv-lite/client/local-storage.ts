@@ -5,6 +5,7 @@ import type { TimestampOracle } from '../../pd/index.ts';
 import type { RegionKv } from '../raftstore/region-kv.ts';
 import type { LockTable } from '../txn/lock-table.ts';
 import { RegionHost } from '../txn/region-host.ts';
+import type { ChangeNotices } from './change-notices.ts';
 import { ClientStorage } from './client-storage.ts';
 import type { GcOptions } from './garbage-collector.ts';
 import { LocalRouter } from './region-router.ts';
@@ -22,6 +23,8 @@ export interface StorageOptions {
   readonly timers: Timers;
   /** Without it nothing is collected until `collectGarbage` is called. */
   readonly gc?: GcOptions;
+  /** Present if the store has clients on other threads. The caller closes it. */
+  readonly notices?: ChangeNotices | undefined;
   /** For tests of the lock table; without a host. */
   readonly lockTable?: () => LockTable;
   /** For tests of the binlog: transactions commit order records, as they do on TiKV. */
@@ -50,12 +53,14 @@ export async function openStorage(options: StorageOptions): Promise<LocalStorage
 }
 
 export class LocalStorage extends ClientStorage {
+  readonly notices: ChangeNotices | undefined;
   readonly #host: RegionHost;
 
   constructor(options: StorageOptions, host: RegionHost, garbage: SafePointLease) {
     const { oracle, clock, timers, gc, recordsOrder = false } = options;
     const traits = shoalTraits({ kind: 'in-process', hasShortcuts: host.hasFastPaths });
     super({ router: new LocalRouter(host, timers), traits, oracle, clock, timers, gc, garbage, recordsOrder });
+    this.notices = options.notices;
     this.#host = host;
   }
 

@@ -190,6 +190,11 @@ export abstract class LevelReader {
     return this.memtables.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
   }
 
+  /** Sets the memory for cached blocks, indexes and Bloom filters. */
+  resizeCache(cacheBytes: number): Promise<void> {
+    return this.#tables.resizeCache(cacheBytes, () => this.version);
+  }
+
   get memory(): EngineMemory {
     const { cache, metadataBytes } = this.#tables;
     return {

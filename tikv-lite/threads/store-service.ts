@@ -5,13 +5,7 @@ import { CachedEngine } from '../cache/cached-engine.ts';
 import { LevelEngine } from '../leveldb/level-engine.ts';
 import type { StoreNode } from '../server/store-node.ts';
 import { TxnOwner, TxnOwners } from '../server/txn-owners.ts';
-import {
-  type RegionArguments,
-  type RegionMethod,
-  type RequestContext,
-  type StoreClient,
-  StoreUnreachableError,
-} from '../txn/kv-service.ts';
+import type { RegionArguments, RegionMethod, RequestContext } from '../txn/kv-service.ts';
 import { ignoreRegionError } from '../txn/region-checks.ts';
 import type { ViewReader } from './published-view.ts';
 import { ReadPublisher, type ViewSubscription } from './read-publisher.ts';
@@ -28,16 +22,11 @@ export interface ThreadStoreService {
   keepAlive(): void;
 }
 
-/** For the client on the store's own thread, which calls its store directly. */
-export const NO_OTHER_STORES: StoreClient = {
-  call: (storeId) => Promise.reject(new StoreUnreachableError(storeId, 'a single server has no other store', false)),
-  close: () => Promise.resolve(),
-};
-
 export class SharedStore {
   readonly #node: StoreNode;
   readonly #publisher: ReadPublisher;
   readonly #owners: TxnOwners;
+  readonly #engine: LevelEngine;
 
   /** The store must be on disk. `logBytes` should hold two of its memtables. */
   constructor(node: StoreNode, timers: Timers, logBytes: number) {
@@ -46,6 +35,7 @@ export class SharedStore {
     assert(engine instanceof LevelEngine, 'a store that threads share is on disk');
     const { concurrency } = node.host;
     this.#node = node;
+    this.#engine = engine;
     this.#owners = new TxnOwners(timers);
     this.#publisher = new ReadPublisher({ engine, timers, logBytes, lockedRanges: () => this.#lockedRanges() });
     concurrency.announcer = this.#publisher;
@@ -55,6 +45,13 @@ export class SharedStore {
 
   get memory(): LogMemory {
     return this.#publisher.memory;
+  }
+
+  /** Gives up cache memory, which the threads use instead. The range cache loses its contents. */
+  shrinkCaches(rangeCacheBytes: number, blockCacheBytes: number): Promise<void> {
+    const { engine } = this.#node.store;
+    if (engine instanceof CachedEngine) engine.replaceCache(rangeCacheBytes);
+    return this.#engine.resizeCache(blockCacheBytes);
   }
 
   /** Serves a thread. Returns the function to call when it has ended, which frees its pins and its locks. */

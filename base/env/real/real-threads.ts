@@ -1,9 +1,10 @@
 /** Starts worker threads. A thread shares the address space of its process, but has its own heap and event loop. */
 
 import { Socket } from 'node:net';
-import { deserialize, serialize } from 'node:v8';
 import { type MessagePort, parentPort, Worker, workerData } from 'node:worker_threads';
+import { readBinary } from '../../codec/bytes.ts';
 import type { BatchPort } from '../../threads/thread-link.ts';
+import { ValueDecoder, ValueEncoder } from '../../threads/value-codec.ts';
 import type { Connection } from '../env.ts';
 import { MAX_REMEMBERED_INTERRUPTS, type Processes } from '../processes.ts';
 import type { ParentThreadLink, Thread, ThreadPort } from '../threads.ts';
@@ -46,13 +47,22 @@ export function canMoveSockets(): boolean {
   return Object.getOwnPropertySymbols(Socket.prototype).some((key) => key.description === 'messaging_transfer_symbol');
 }
 
-/** Sends batches as bytes, because structured cloning would copy the whole buffer of every view. Other messages pass by. */
+/** Up to this size, a string is cheaper to send than a buffer, which needs memory outside the heap on both sides. */
+const MAX_BATCH_BYTES_AS_STRING = 4096;
+
+/** Sends batches in encoded form, as strings and buffers. Other messages pass by. */
 export function batchesOver(port: ThreadPort): BatchPort {
+  const [encoder, decoder] = [new ValueEncoder(), new ValueDecoder()];
   return {
-    send: (batch) => port.send(serialize(batch)),
+    send: (batch) => {
+      const bytes = encoder.encode(batch);
+      const copy = bytes.length > MAX_BATCH_BYTES_AS_STRING ? new Uint8Array(bytes).buffer : undefined;
+      port.send(copy ?? readBinary(bytes, 0, bytes.length), copy && [copy]);
+    },
     onMessage: (listener) =>
       port.onMessage((message) => {
-        if (message instanceof Uint8Array) listener(deserialize(message));
+        if (typeof message === 'string') listener(decoder.decode(Buffer.from(message, 'latin1')) as unknown[]);
+        else if (message instanceof ArrayBuffer) listener(decoder.decode(new Uint8Array(message)) as unknown[]);
       }),
   };
 }

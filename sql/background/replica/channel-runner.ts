@@ -44,15 +44,16 @@ export class ChannelRunner implements LocalChannels {
     };
     const isActive = (): boolean => this.#channels.some(({ channel }) => channel.receives || channel.applies);
     const [timers, round] = [options.server.env.timers, (): Promise<void> => this.#queueReconciliation()];
-    this.#pollTask = catalog.isShared
-      ? noticeTriggeredTask({
-          ...{ timers, round, notices: catalog.storage.notices, topics: ['settings', 'gateways'], pollMs: POLL_MS },
-          notifiedMs: () => (isActive() ? POLL_MS : LOST_NOTICE_MS),
-        })
-      : new PeriodicTask({
-          ...{ timers, round, failed: () => this.#pollTask.wake(POLL_MS) },
-          intervalMs: () => (isActive() ? POLL_MS : Number.POSITIVE_INFINITY),
-        });
+    this.#pollTask =
+      catalog.isShared || catalog.storage.notices !== undefined
+        ? noticeTriggeredTask({
+            ...{ timers, round, notices: catalog.storage.notices, topics: ['settings', 'gateways'], pollMs: POLL_MS },
+            notifiedMs: () => (isActive() ? POLL_MS : LOST_NOTICE_MS),
+          })
+        : new PeriodicTask({
+            ...{ timers, round, failed: () => this.#pollTask.wake(POLL_MS) },
+            intervalMs: () => (isActive() ? POLL_MS : Number.POSITIVE_INFINITY),
+          });
   }
 
   start(): void {

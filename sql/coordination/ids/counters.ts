@@ -41,6 +41,7 @@ export const MAX_GRANT_SIZE = 1_000_000n;
 const MAX_RECOVERY_MARK_MOVES = 16;
 /** A range is only ever granted to the object that holds it, so all ranges can have the same epoch. */
 const RANGE_EPOCH = 1n;
+const ONE_ID = { previousToken: '', from: 0n, count: 1, increment: 1, offset: 1 };
 
 export interface Counter {
   readonly key: Key;
@@ -102,6 +103,23 @@ type StoreOutcome =
   | { readonly kind: 'owned'; readonly owner: string; readonly record: OwnerRecord }
   | { readonly kind: 'unowned' };
 
+/** What statements and DDL need of the counters. */
+export interface CounterService
+  extends Pick<
+    Counters,
+    | 'isPast'
+    | 'move'
+    | 'position'
+    | 'release'
+    | 'overwrite'
+    | 'recordDeletedId'
+    | 'expectLeftoverMarks'
+    | 'forget'
+    | 'close'
+  > {
+  nextRowId(counter: Counter, writer?: object): ValueOrPromise<bigint>;
+}
+
 export class Counters {
   readonly #storage: Storage;
   /** Undefined if no other server uses the storage. */
@@ -142,6 +160,10 @@ export class Counters {
       if (use.queue === undefined) void this.#runQueue(use, [{ counter, move, resolve, reject }]);
       else use.queue.push({ counter, move, resolve, reject });
     });
+  }
+
+  nextRowId(counter: Counter): ValueOrPromise<bigint> {
+    return chain(this.move(counter, ONE_ID), positionOf);
   }
 
   async #runQueue(use: CounterUse, queue: QueuedMove[]): Promise<void> {
@@ -268,9 +290,7 @@ export class Counters {
   async overwrite(transaction: Transaction, key: Key, value: bigint): Promise<void> {
     const before = await readCounter(transaction, key);
     if (before.record?.owner !== undefined) await this.#owners?.release(before.record.owner, key);
-    if (value === 0n && before.stored === 0n) return;
-    writeCounter(transaction, key, before, { stored: withinCounterLimit(value), record: undefined });
-    await writeRecoveryMark(transaction, key, undefined, value);
+    await overwriteCounter(transaction, key, before, value);
   }
 
   /** Returns the stored counter, after raising it by `step`. A gateway returns its range only if the counter ends there. */
@@ -298,6 +318,21 @@ export class Counters {
     });
   }
 
+  /** Returns an id below which `recordDeletedId` does nothing from now on, if it has been called for the counter. */
+  firstRecordedId(key: Key): Promise<bigint> {
+    const use = this.useOf(key);
+    return use.inTurn(async () => use.openFrom ?? 1n + (use.range.last > 0n ? use.floor : await this.position(key)));
+  }
+
+  /** Returns this server's unused ids of a counter to the store, and forgets the counter. */
+  async giveBack(key: Key): Promise<void> {
+    const use = this.#uses.get(key);
+    while (use?.queue !== undefined) await use.idle;
+    if (use === undefined || use !== this.#uses.get(key)) return;
+    this.#uses.delete(key);
+    await use.inTurn(() => this.#returnRange(key, use));
+  }
+
   /** Reports that crash recovery has left marks behind. The first delete from each table then removes its mark. */
   expectLeftoverMarks(): void {
     this.#clearedMarks = new Set();
@@ -318,7 +353,7 @@ export class Counters {
     const uses = [...this.#uses];
     await this.#owners?.close(uses.filter(([, { owner }]) => owner !== undefined).map(([key]) => key));
     try {
-      for (const [key, use] of uses) await use.inTurn(() => this.#returnRange(key, use));
+      for (const [key] of uses) await this.giveBack(key);
     } catch (error) {
       // A store that takes no writes must still close. The unused ids are then skipped.
       if (!(error instanceof TransactionError && error.kind === 'disk-full')) throw error;
@@ -328,7 +363,6 @@ export class Counters {
 
   async #returnRange(key: Key, { range, openFrom }: CounterUse): Promise<void> {
     if (range.position === range.last && openFrom === undefined) return;
-    this.#uses.delete(key);
     await inTransaction(this.#storage, async (transaction) => {
       const before = await readCounter(transaction, key);
       if (before.stored === range.last && before.record?.owner === undefined)
@@ -349,6 +383,21 @@ export class Counters {
     }
     return use;
   }
+}
+
+export async function overwriteCounter(
+  transaction: Transaction,
+  key: Key,
+  before: StoredCounter,
+  value: bigint,
+): Promise<void> {
+  if (value === 0n && before.stored === 0n) return;
+  writeCounter(transaction, key, before, { stored: withinCounterLimit(value), record: undefined });
+  await writeRecoveryMark(transaction, key, undefined, value);
+}
+
+function positionOf({ position }: CounterState): bigint {
+  return position;
 }
 
 function isSameRecord(found: OwnerRecord | undefined, known: OwnerRecord | undefined): boolean {

@@ -6,11 +6,9 @@
 import { assert, chain, type Key, type ValueOrPromise } from '../../../base/index.ts';
 import { generatesIds, type TableInfo } from '../../../engine/index.ts';
 import { MAX_COUNTER_VALUE } from '../../../pd/index.ts';
-import type { Storage, Transaction } from '../../../tikv-lite/index.ts';
+import type { Transaction } from '../../../tikv-lite/index.ts';
 import { isTemporaryTable } from '../../metadata/temporary-ids.ts';
-import type { GatewayLease } from '../membership/gateway-lease.ts';
-import type { CounterOwners } from './counter-owners.ts';
-import { type Counter, Counters } from './counters.ts';
+import type { Counter, CounterService } from './counters.ts';
 import { fullIdSeries } from './id-series.ts';
 import type { PeerIdRanges } from './peer-ranges.ts';
 import { columnLayout, largestCounter } from './sharded-ids.ts';
@@ -19,8 +17,6 @@ import { type CountedTable, type CounterValues, counterKeys } from './stored-cou
 
 /** The table option that selects ids in insert order if it is 1, and a range for each gateway otherwise. */
 export const AUTO_ID_CACHE = 'auto_id_cache';
-
-const ONE_ID = { previousToken: '', from: 0n, count: 1, increment: 1, offset: 1 };
 
 type TableCounters = Readonly<Record<keyof CounterValues, Counter>>;
 
@@ -32,31 +28,25 @@ interface CounterChange {
   readonly changedCounters: Set<Key>;
 }
 
-/** The means by which a gateway shares counters with the others. */
-interface SharedCounters {
-  readonly gatewayId: string;
-  readonly lease: Pick<GatewayLease, 'onLeaseLost'>;
-  readonly owners: CounterOwners;
-  peersOf(counters: Counters): PeerIdRanges;
+interface CounterSharing {
+  /** The sequencer of an ordered counter is on another server or thread. */
+  readonly isRemote?: boolean;
+  /** Present if each gateway has its own range of the other counters. */
+  readonly peers?: PeerIdRanges;
 }
 
 export class IdAllocator {
-  readonly #counters: Counters;
-  /** These two are undefined if no other server uses the storage. */
-  readonly #owners: CounterOwners | undefined;
+  readonly #counters: CounterService;
+  readonly #isRemote: boolean;
   readonly #peers: PeerIdRanges | undefined;
   readonly #tables = new WeakMap<TableInfo, TableCounters>();
   /** The ids of the tables that have no writers on any gateway, because DDL of this server holds them. */
   readonly #drainedTableIds: number[] = [];
 
-  constructor(storage: Storage, shared?: SharedCounters) {
-    this.#owners = shared?.owners;
-    this.#counters = new Counters(storage, this.#owners, shared?.gatewayId ?? '');
-    this.#peers = shared?.peersOf(this.#counters);
-    shared?.lease.onLeaseLost(() => {
-      this.#counters.forgetAll();
-      return false;
-    });
+  constructor(counters: CounterService, { isRemote = false, peers }: CounterSharing = {}) {
+    this.#counters = counters;
+    this.#isRemote = isRemote;
+    this.#peers = peers;
   }
 
   /** Returns whether all gateways get the table's ids from one sequencer. A single server is in order anyway. */
@@ -77,7 +67,7 @@ export class IdAllocator {
       autoIncrement: {
         key: keys.autoIncrement,
         max,
-        isOrdered: isWanted && this.#owners !== undefined,
+        isOrdered: this.#isRemote && (isWanted || this.#peers === undefined),
         isVisible: true,
       },
       rowId: { key: keys.rowId, max: MAX_COUNTER_VALUE, isOrdered: false, isVisible: false },
@@ -98,8 +88,8 @@ export class IdAllocator {
   }
 
   /** Returns a new hidden row id, synchronously while this server's range lasts. */
-  nextRowId(table: TableInfo): ValueOrPromise<bigint> {
-    return chain(this.#counters.move(this.#countersOf(table).rowId, ONE_ID), positionOf);
+  nextRowId(table: TableInfo, writer?: Transaction): ValueOrPromise<bigint> {
+    return this.#counters.nextRowId(this.#countersOf(table).rowId, writer);
   }
 
   /** Advances a counter past an id that was stored by other means than INSERT. */
@@ -190,8 +180,4 @@ export class IdAllocator {
   close(): Promise<void> {
     return this.#counters.close();
   }
-}
-
-function positionOf({ position }: { readonly position: bigint }): bigint {
-  return position;
 }

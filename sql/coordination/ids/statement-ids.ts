@@ -9,7 +9,7 @@
 
 import { chain, isPromise, reportIfBug, type ValueOrPromise } from '../../../base/index.ts';
 import type { CounterState } from '../../../pd/index.ts';
-import type { Counter, Counters } from './counters.ts';
+import type { Counter, CounterService } from './counters.ts';
 import { counterValueAfterId, type IdSeries, largerId, nextIdInSeries, spareIdCount } from './id-series.ts';
 import type { PeerIdRanges } from './peer-ranges.ts';
 
@@ -34,7 +34,7 @@ export interface AutoIncrementIdSource {
 }
 
 export class StatementIds implements AutoIncrementIdSource {
-  readonly #counters: Counters;
+  readonly #counters: CounterService;
   readonly #counter: Counter;
   /** Set if other gateways have ranges of the counter. */
   readonly #peers: PeerIdRanges | undefined;
@@ -45,7 +45,7 @@ export class StatementIds implements AutoIncrementIdSource {
   #nextId = 1n;
 
   /** `rowCount` is the number of rows that the statement lists, or 0 if it is unknown. */
-  constructor(counters: Counters, counter: Counter, rowCount: number, peers: PeerIdRanges | undefined) {
+  constructor(counters: CounterService, counter: Counter, rowCount: number, peers: PeerIdRanges | undefined) {
     this.#counters = counters;
     this.#counter = counter;
     this.#rowCount = rowCount;

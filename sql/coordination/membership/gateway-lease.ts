@@ -27,6 +27,7 @@ import {
 } from '../../../base/index.ts';
 import {
   type CommitTsUpperBound,
+  LOST_NOTICE_MS,
   noticeTriggeredTask,
   type Storage,
   type Transaction,
@@ -148,6 +149,10 @@ export class GatewayLease {
   /** Identifies the current registration, in records that are valid only as long as it is. */
   get registeredTs(): Ts {
     return this.#registration.registeredTs;
+  }
+
+  get hasStarted(): boolean {
+    return this.#startedFollowers !== undefined;
   }
 
   /** Whether this gateway believes that it is registered. False after `close`. */
@@ -286,7 +291,7 @@ export class GatewayLease {
     await this.#followers.claims.deleteStale(records);
     this.#followers.rpc.handleRequests(records.questions);
     await this.#membership.evictExpired(ts, records);
-    const isLow = physicalMsOf(ts) > this.#leaseRenewalTimeMs(own.leaseUntil);
+    const isLow = this.#membership.hasLeases && physicalMsOf(ts) > this.#leaseRenewalTimeMs(own.leaseUntil);
     if (isLow || leaseBeyond > own.leaseUntil || this.#isRecordStale()) await this.#renewLease();
     if (this.#hasPendingDdlOrRpc(records)) this.#pollTask.wake(POLL_MS);
     else this.#idlePollMs = Math.max(POLL_MS, this.#msUntilRenewalOrExpiry(ts, records));
@@ -328,6 +333,7 @@ export class GatewayLease {
 
   /** Returns the time from `ts` until this gateway's lease is due for renewal or that of another one expires. */
   #msUntilRenewalOrExpiry(ts: Ts, { gateways }: SchemaRecords): number {
+    if (!this.#membership.hasLeases) return LOST_NOTICE_MS;
     let dueMs = this.#leaseRenewalTimeMs(this.#registration.allowedUntil);
     for (const { gatewayId, leaseUntil } of gateways.values())
       if (gatewayId !== this.gatewayId) dueMs = Math.min(dueMs, physicalMsOf(leaseUntil));

@@ -25,23 +25,21 @@ export const ACKNOWLEDGEMENT_POLL_MS = 10;
 /** How long a schema change keeps waiting while the gateway records cannot be read. */
 const MAX_OUTAGE_WAIT_MS = 60_000;
 
-/** Evicts a gateway that is known to have ended, or else all gateways, so that nothing waits for their leases. */
-export function evictEndedGateways(env: Env, storage: Storage, gatewayId?: string): Promise<void> {
-  return new Membership(env, storage).evictEnded(gatewayId);
-}
-
 export class Membership {
   readonly gatewayId: string;
+  /** False among the threads of one process. They are evicted when they have ended, and never because they are slow. */
+  readonly hasLeases: boolean;
   readonly features = new ClusterGatewayFeatures(() => this.gateways());
   readonly lost = new LostGateways();
   readonly #env: Env;
   readonly #storage: Storage;
   #isClosed = false;
 
-  constructor(env: Env, storage: Storage) {
+  constructor(env: Env, storage: Storage, threadId?: string) {
     this.#env = env;
     this.#storage = storage;
-    this.gatewayId = randomHex(env.random, 8);
+    this.gatewayId = threadId ?? randomHex(env.random, 8);
+    this.hasLeases = threadId === undefined;
   }
 
   /** True from the moment at which this gateway begins to leave. */
@@ -60,7 +58,7 @@ export class Membership {
     const ts = await this.#storage.currentTs();
     const reader = this.#storage.snapshot(ts);
     const records = await readSchemaRecords(reader);
-    this.lost.observe(ts, records.gateways);
+    if (this.hasLeases) this.lost.observe(ts, records.gateways);
     await this.features.refresh(reader, records.gateways.values());
     return { ts, records };
   }
@@ -76,7 +74,11 @@ export class Membership {
   ): Promise<void> {
     const { clock, timers } = this.#env;
     let seenMs = clock.monotonicMs();
-    for (;;) {
+    for (
+      let pollMs = this.hasLeases ? ACKNOWLEDGEMENT_POLL_MS : 1;
+      ;
+      pollMs = Math.min(pollMs + 1, ACKNOWLEDGEMENT_POLL_MS)
+    ) {
       await keepWaiting?.();
       try {
         if (await this.#areOthersReady(isReady)) return;
@@ -86,7 +88,7 @@ export class Membership {
         if (!isTransient || clock.monotonicMs() - seenMs > MAX_OUTAGE_WAIT_MS) throw error;
       }
       if (clock.monotonicMs() >= deadlineMs) throw sqlErrors.lockWaitTimeout();
-      await pause(timers, ACKNOWLEDGEMENT_POLL_MS);
+      await pause(timers, pollMs);
     }
   }
 
@@ -96,30 +98,36 @@ export class Membership {
       const { ts, records } = await this.readLatestRecords();
       await this.evictExpired(ts, records);
       const others = [...records.gateways.values()].filter(({ gatewayId }) => gatewayId !== this.gatewayId);
-      if (!others.every((gateway) => gateway.leaseUntil < ts || isReady(gateway, records))) return false;
-      if (others.every((gateway) => gateway.leaseUntil >= ts)) return true;
+      if (!others.every((gateway) => this.#hasExpired(gateway, ts) || isReady(gateway, records))) return false;
+      if (!others.some((gateway) => this.#hasExpired(gateway, ts))) return true;
     }
+  }
+
+  #hasExpired({ leaseUntil }: GatewayRecord, ts: Ts): boolean {
+    return this.hasLeases && leaseUntil < ts;
   }
 
   /** Evicts the other gateways whose leases have expired at `ts`, and deletes the claims of those that are gone. */
   async evictExpired(ts: Ts, { gateways, claims }: SchemaRecords): Promise<void> {
     const gone = new Set<string>();
     for (const { gatewayId } of claims) if (!gateways.has(gatewayId)) gone.add(gatewayId);
-    for (const { gatewayId, leaseUntil } of gateways.values()) if (leaseUntil < ts) gone.add(gatewayId);
+    for (const gateway of gateways.values()) if (this.#hasExpired(gateway, ts)) gone.add(gateway.gatewayId);
     gone.delete(this.gatewayId);
     for (const gatewayId of gone) await this.#removeGateway(gatewayId, { onlyExpired: true });
   }
 
+  /** Evicts a gateway that is known to have ended, or else all others. */
   async evictEnded(only: string | undefined): Promise<void> {
     for (const { gatewayId } of await this.gateways())
-      if (only === undefined || gatewayId === only) await this.#removeGateway(gatewayId, { onlyExpired: false });
+      if (only === undefined ? gatewayId !== this.gatewayId : gatewayId === only)
+        await this.#removeGateway(gatewayId, { onlyExpired: false });
   }
 
   async #removeGateway(gatewayId: string, { onlyExpired }: { readonly onlyExpired: boolean }): Promise<void> {
     await inTransaction(this.#storage, async (transaction) => {
       const key = gatewayKey(gatewayId);
       const stored = await transaction.get(key);
-      if (onlyExpired && stored !== undefined && decodeGateway(stored).leaseUntil >= transaction.startTs) return;
+      if (onlyExpired && stored !== undefined && !this.#hasExpired(decodeGateway(stored), transaction.startTs)) return;
       transaction.delete(key);
       const { claims, questions } = await readSchemaRecords(transaction);
       for (const claim of claims) if (claim.gatewayId === gatewayId) transaction.delete(ddlLockKey(claim.tableId));

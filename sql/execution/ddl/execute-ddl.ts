@@ -48,7 +48,8 @@ export async function executeDdl(
     indexesStopwords: context.statement.variable('innodb_ft_enable_stopword').value === 0,
   };
   const before = targetTableOf(statement, context, 'before');
-  const affectedRows = await run(statement, await withPolicies({ ...context, ...supported }), copier);
+  const complete = await withPolicies({ ...context, ...supported });
+  const affectedRows = await context.catalog.whileMembersStay(() => run(statement, complete, copier));
   const after = targetTableOf(statement, context, 'after');
   if (after !== undefined) await preSplit(context.catalog, context.statement, after, before);
   const changed = changedTables(statement).map((table) => qualify(context, table));

@@ -324,7 +324,7 @@ class EventApplier {
         values,
       });
     if (table.pkIsHandle || table.isCommonHandle) return encode(0n);
-    const rowId = this.#catalog.ids.nextRowId(table);
+    const rowId = this.#catalog.ids.nextRowId(table, session.transaction);
     return typeof rowId === 'bigint' ? encode(rowId) : rowId.then(encode);
   }
 }

@@ -600,7 +600,7 @@ export class RowInserter {
     const encode = (rowId: bigint): NewRow | undefined =>
       this.#encodeInPartition(run, values, shardedRowId(table, rowId, run.session.transaction.startTs));
     if (table.pkIsHandle || table.isCommonHandle) return encode(0n);
-    const rowId = this.#catalog.ids.nextRowId(table);
+    const rowId = this.#catalog.ids.nextRowId(table, run.session.transaction);
     return isPromise(rowId) ? rowId.then(encode) : encode(rowId);
   }
 

@@ -492,6 +492,11 @@ export class Catalog implements CoordinatedCatalog {
     return this.#coordination.isShared;
   }
 
+  /** Runs `work`, during which `isShared` does not change. */
+  whileMembersStay<Result>(work: () => Promise<Result>): Promise<Result> {
+    return this.#coordination.whileMembersStay?.(work) ?? work();
+  }
+
   /**
    * Resolves when no gateway has an open transaction that wrote the table under an older schema version. `keepWaiting`
    * is called periodically and can abort the wait by throwing.

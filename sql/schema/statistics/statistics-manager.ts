@@ -108,7 +108,7 @@ export class StatisticsManager {
   readonly #missingTables = new Set<number>();
   readonly #bulkLoads: BulkLoadDetector;
   /** Undefined on a single server. */
-  readonly #poller: RowCountPoller | undefined;
+  #poller: RowCountPoller | undefined;
   #timer: TimerHandle | undefined;
   #nextRefreshAtMs = Number.POSITIVE_INFINITY;
   #isRunning = false;
@@ -117,6 +117,8 @@ export class StatisticsManager {
   #isClosed = false;
   /** Undefined until `start`. */
   #isAutoAnalyzeEnabled: (() => boolean) | undefined;
+  /** During a poll, the tables whose statistics were collected after its snapshot. */
+  #recountedTables: Set<number> | undefined;
   /** Changes whenever cached plans may have become outdated. */
   #epoch = 0;
   #pendingWork: Promise<void> = Promise.resolve();
@@ -182,6 +184,13 @@ export class StatisticsManager {
   start(isAutomatic: () => boolean): void {
     this.#isAutoAnalyzeEnabled = isAutomatic;
     this.#scheduleFirstRefresh();
+  }
+
+  /** Is called when other threads begin to write the tables of this server. */
+  beginSharing(): void {
+    this.#poller = new RowCountPoller();
+    this.#options.catalog.statistics.knowsAll = false;
+    this.#scheduleRefresh(0);
   }
 
   /** Reloads the counts, for tables that were not written through this server. */
@@ -421,6 +430,7 @@ export class StatisticsManager {
       transaction.put(tableStatisticsKey(identity), encodeTableStatistics(collected));
       transaction.put(tableRowCountKey(table.id), encodeRecord(count));
     });
+    this.#recountedTables?.add(table.id);
     this.#noteStoredCount(count);
     this.#lastCollections.set(identity, count);
     this.#cache.set(identity, collected);
@@ -430,6 +440,7 @@ export class StatisticsManager {
 
   /** Switches to statistics that another thread has just stored. */
   adopt(count: TableRowCount): void {
+    this.#recountedTables?.add(count.table);
     this.#noteStoredCount(count);
     this.#options.catalog.statistics.forget(count.table);
     this.#options.catalog.statistics.load(count.table, count.rows, count.changed);
@@ -511,14 +522,20 @@ export class StatisticsManager {
   async #pollRowCounts(): Promise<void> {
     if (this.#poller === undefined) return;
     const { storage } = this.#options.catalog;
-    for await (const page of this.#poller.poll(storage.snapshot(await storage.currentTs())))
-      for (const value of page) this.#loadRowCount(value);
+    this.#recountedTables = new Set();
+    try {
+      for await (const page of this.#poller.poll(storage.snapshot(await storage.currentTs())))
+        for (const value of page) this.#loadRowCount(value);
+    } finally {
+      this.#recountedTables = undefined;
+    }
     // The cached plans that are in use check their tables again, which also marks those for the next poll.
     this.#epoch++;
   }
 
   #loadRowCount(stored: Uint8Array): void {
     const { value: count, wasRepaired } = validateCount(decodeRecord(stored));
+    if (this.#recountedTables?.has(count.table) === true) return;
     if (wasRepaired) this.#analyzeCandidates.add(count.table);
     this.#noteStoredCount(count);
     this.#options.catalog.statistics.load(count.table, count.rows, count.changed);

@@ -72,10 +72,12 @@ interface AddressedRequest {
   readonly question: GatewayRequest;
 }
 
+type Gateway = Pick<ClusterCoordination, 'membership' | 'lease' | 'rpc' | 'storage' | 'features'>;
+
 export class ClusterGatewayGroup implements GatewayGroup, HttpPeers {
   readonly httpPeers = this;
   ownHttpPeer: (() => Promise<HttpPeer>) | undefined;
-  readonly #cluster: ClusterCoordination;
+  readonly #cluster: Gateway;
   readonly #sharesPort: boolean;
   readonly #threads: PeerThreads | undefined;
   readonly #local: LocalGatewayServices;
@@ -83,7 +85,7 @@ export class ClusterGatewayGroup implements GatewayGroup, HttpPeers {
 
   /** With `sharesPort`, clients cannot choose their gateway. */
   constructor(
-    cluster: ClusterCoordination,
+    cluster: Gateway,
     local: LocalGatewayServices,
     { sharesPort, threads }: { readonly sharesPort?: boolean | undefined; readonly threads?: PeerThreads | undefined },
   ) {
@@ -140,7 +142,7 @@ export class ClusterGatewayGroup implements GatewayGroup, HttpPeers {
     const gateway = (await this.#cluster.membership.gateways()).find((other) => other.serverId === serverId);
     if (gateway === undefined || gateway.gatewayId === this.#cluster.membership.gatewayId)
       throw sqlErrors.noSuchThread(connectionId);
-    if (tag !== undefined && !this.#cluster.membership.features.has('gateway-monitoring'))
+    if (tag !== undefined && !this.#cluster.features.has('gateway-monitoring'))
       throw sqlErrors.unknownError(
         `until the upgrade is finished, use the dashboard of gateway ${gateway.address}, or KILL`,
       );
@@ -236,7 +238,7 @@ export class ClusterGatewayGroup implements GatewayGroup, HttpPeers {
     const { membership } = this.#cluster;
     const send = (gatewayId: string, question: GatewayRequest): unknown => {
       if (gatewayId === this.gatewayId) return this.#handleRequest(question);
-      return membership.features.has('gateway-monitoring') ? this.#send(gatewayId, question) : undefined;
+      return this.#cluster.features.has('gateway-monitoring') ? this.#send(gatewayId, question) : undefined;
     };
     const gateways = (await membership.gateways()).filter(({ hasClients }) => hasClients !== false);
     const lists = await Promise.all(

@@ -14,16 +14,12 @@ import { type GatewayRecord, readSchemaRecords } from '../../coordination/member
 import { encodeRecord, readRecord } from '../../metadata/json-records.ts';
 import type { TransactionWriter } from '../../metadata/metadata-transaction.ts';
 import type { LoggedSession } from '../monitoring/logs/logged-session.ts';
-import type { PeerThreads } from '../monitoring/peer-threads.ts';
 import { isLocalVariable, withLinkedGlobals } from '../variables/global-value.ts';
 import { readPersisted, variableOfText, variableText } from '../variables/persisted-variables.ts';
 import { findVariable, requireVariable } from '../variables/variable-definition.ts';
 import type { SharedGlobals, SharedGlobalsOptions } from './shared-globals.ts';
 
 const GLOBALS_KEY = keyOf('mshoal:globals');
-
-/** The variables that are local to a server apply to all its threads. */
-const LOCAL_VALUES_TOPIC = 'local variables';
 
 type NamedValues = readonly (readonly [string, Datum])[];
 
@@ -44,7 +40,6 @@ const NO_GLOBALS: GlobalsRecord = { generation: 0, startup: {}, assigned: {}, pr
 
 export interface ClusterGlobalsOptions extends SharedGlobalsOptions {
   readonly cluster: ClusterCoordination;
-  readonly threads?: PeerThreads | undefined;
 }
 
 export class ClusterGlobals implements SharedGlobals {
@@ -59,7 +54,6 @@ export class ClusterGlobals implements SharedGlobals {
   constructor(options: ClusterGlobalsOptions) {
     this.#options = options;
     this.#applied = sharedValues(options.persisted);
-    options.threads?.answer(LOCAL_VALUES_TOPIC, (values: NamedValues) => this.#applyLocal(values));
   }
 
   async join(): Promise<void> {
@@ -106,14 +100,8 @@ export class ClusterGlobals implements SharedGlobals {
     const assigned = sharedValues(values);
     this.#authors.set(assigned, author);
     await this.#share(assigned, persist).finally(() => this.#authors.delete(assigned));
-    const local = values.filter(([name]) => isLocalVariable(name));
-    this.#applyLocal(local);
-    if (local.length > 0) await this.#options.threads?.askAll(LOCAL_VALUES_TOPIC, local);
+    for (const [name, value] of values) if (isLocalVariable(name)) this.#options.apply(requireVariable(name), value);
     this.#options.noteChange(author);
-  }
-
-  #applyLocal(values: NamedValues): void {
-    for (const [name, value] of values) this.#options.apply(requireVariable(name), value);
   }
 
   #share(assigned: Values, persist: TransactionWriter | undefined): Promise<void> {

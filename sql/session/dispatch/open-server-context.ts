@@ -147,7 +147,7 @@ export async function openServerContext(
     env,
     groups: await ResourceGroupStore.open(storage),
     address,
-    isShared: coordination.isShared,
+    coordination,
   });
   resources.setConcurrencyLimit(globals.number('innodb_thread_concurrency'));
   const logs = new ServerLogs({
@@ -188,7 +188,7 @@ export async function openServerContext(
     branches: new XaTransactions({
       env,
       storage,
-      registration: coordination.registration,
+      coordination,
       serverLocks: coordination.locks.serverLocks,
       address,
       logger: options.logger,
@@ -228,6 +228,7 @@ export async function openServerContext(
     memory: new MemoryAccount(options.memory?.serverBytes ?? shares.statementsBytes, {
       files: options.temporaryFiles ?? createDefaultTemporaryFiles(env),
       host: env.host,
+      threads: options.threads,
     }),
     statementMemoryBytes: options.memory?.statementBytes ?? shares.statementBytes,
     transactionBytes: Math.min(options.memory?.transactionBytes ?? MAX_TRANSACTION_BYTES, MAX_TRANSACTION_BYTES),

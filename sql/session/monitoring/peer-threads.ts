@@ -7,6 +7,9 @@ export interface PeerThreads {
   readonly sessionsElsewhere: number;
   /** Publishes this thread's number of sessions. */
   noteSessions(count: number): void;
+  /** The memory of the statements on the other threads, rounded down. */
+  readonly statementBytesElsewhere: number;
+  noteStatementBytes(bytes: number): void;
   /** Sets the handler for a topic. Questions and answers are plain data. */
   answer<Question>(topic: string, handler: (question: Question) => unknown): void;
   /** Returns the answers of the threads that respond in time. */

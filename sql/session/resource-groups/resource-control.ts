@@ -53,7 +53,7 @@ export interface ResourceControlOptions {
   /** This server's address, which identifies it in shared records. */
   readonly address: string;
   /** Other gateways share the same groups. */
-  readonly isShared: boolean;
+  readonly coordination: { readonly isShared: boolean };
 }
 
 export class ResourceControl {
@@ -93,7 +93,7 @@ export class ResourceControl {
     this.isOn = !this.groups.isEmpty || this.gate.limit > 0;
     for (const [key, share] of this.#runtimeStateByGroup)
       this.#applyGroupSettings(share, this.groups.find(key) ?? this.groups.find(DEFAULT_GROUP)!);
-    if (this.isOn && !this.#hasStarted && this.#options.isShared) {
+    if (this.isOn && !this.#hasStarted && this.#options.coordination.isShared) {
       this.#hasStarted = true;
       this.#quotaRebalanceTask.start();
     }

@@ -80,7 +80,8 @@ export interface XaDecision {
   readonly limits?: Pick<TransactionOptions, 'maxMemoryBytes' | 'spill'> | undefined;
 }
 
-export interface XaTransactionsOptions extends Pick<Coordination, 'registration'> {
+export interface XaTransactionsOptions {
+  readonly coordination: Pick<Coordination, 'registration'>;
   readonly env: Env;
   /** Its transactions commit within the gateway's lease only. */
   readonly storage: Storage;
@@ -112,7 +113,7 @@ export class XaTransactions {
   constructor(options: XaTransactionsOptions) {
     this.#options = options;
     const round = (): Promise<void> | undefined =>
-      options.registration === undefined && this.#emptyAtChangeCount === this.#changeCount
+      options.coordination.registration === undefined && this.#emptyAtChangeCount === this.#changeCount
         ? undefined
         : this.#recoveryRound();
     const failed = (error: unknown): void => {
@@ -130,6 +131,10 @@ export class XaTransactions {
       round,
       failed,
     });
+  }
+
+  get hasUnprepared(): boolean {
+    return [...this.#branches.values()].some(({ phase }) => phase !== 'prepared');
   }
 
   start(): void {
@@ -174,7 +179,7 @@ export class XaTransactions {
       let isFree = false;
       await this.#updateRecord(xid, (found, transaction) => {
         isFree = found === undefined;
-        return found ?? (this.#options.registration && this.#newRecord(branch, transaction));
+        return found ?? (this.#options.coordination.registration && this.#newRecord(branch, transaction));
       });
       if (isFree) return;
       if ((await this.#readRecordAfterRecovery(xid)) !== undefined) throw sqlErrors.xaerDupid();
@@ -183,12 +188,13 @@ export class XaTransactions {
 
   /** Releases the XID of a transaction that ends without being prepared durably. If that fails, recovery does it. */
   async releaseXid(branch: XaBranch): Promise<void> {
-    if (!this.#remove(branch) || this.#options.registration === undefined) return;
+    if (!this.#remove(branch) || this.#options.coordination.registration === undefined) return;
     await this.#updateRecord(branch.xid, (found) => (found?.id === branch.id ? undefined : found)).catch(reportIfBug);
   }
 
   #newRecord({ id, xid }: XaBranch, { startTs }: Transaction): XaRecord {
-    const { address, registration } = this.#options;
+    const { address } = this.#options;
+    const { registration } = this.#options.coordination;
     const gateway = registration && { id: registration.gatewayId, registeredTs: `${registration.registeredTs}` };
     return { id, xid, state: 'active', since: `${startTs}`, address, gateway, tables: [] };
   }
@@ -232,7 +238,7 @@ export class XaTransactions {
     branch: XaBranch,
     change: Pick<XaRecord, 'state'> & Partial<XaRecord>,
   ): Promise<Ts | undefined> {
-    const { registration } = this.#options;
+    const { registration } = this.#options.coordination;
     return this.#updateRecord(branch.xid, (found, transaction) => {
       const record = found ?? (registration === undefined ? this.#newRecord(branch, transaction) : undefined);
       // Under a later registration, DDL may have changed the tables without waiting for the transaction.
@@ -332,7 +338,7 @@ export class XaTransactions {
 
   /** Returns whether the server on which the transaction started may still prepare it. */
   async #isRunning(record: XaRecord, reader: Reader): Promise<boolean> {
-    const { registration } = this.#options;
+    const { registration } = this.#options.coordination;
     const { gateway } = record;
     if (gateway === undefined || registration === undefined || gateway.id === registration.gatewayId)
       return this.#branchOf(record) !== undefined;

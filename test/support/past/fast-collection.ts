@@ -10,11 +10,9 @@
 import '../shifted-clock.ts';
 import { renameSync, writeFileSync } from 'node:fs';
 import Module from 'node:module';
-import { isMainThread } from 'node:worker_threads';
 import type { Ts } from '../../../base/index.ts';
 import type { ClusterStorageOptions } from '../../../tikv-lite/client/cluster-storage.ts';
 import type * as TikvLite from '../../../tikv-lite/index.ts';
-import { preloadInSqlThreads } from '../preload-in-threads.ts';
 
 type StorageExports = Pick<typeof TikvLite, 'GARBAGE_COLLECTION' | 'openStorage' | 'openClusterStorage'>;
 
@@ -29,7 +27,6 @@ const path = process.env['TEST_GC_FILE'];
 
 /** This listener is the first, so it runs before the one that deletes dropped tables. */
 function reportRounds<T extends TikvLite.Storage>(storage: T): T {
-  if (!isMainThread) return storage;
   let finishedMs = 0n;
   storage.garbage?.afterRound(async (safePoint) => {
     const safePointMs = safePoint >> LOGICAL_BITS;
@@ -58,7 +55,7 @@ function hurried(original: StorageExports): StorageExports {
     original.openClusterStorage({
       ...options,
       ...(gc && {
-        gc: { ...gc, intervalMs: CLUSTER_INTERVAL_MS, ...(!options.isOneProcess && { neededAfter: firstDelay() }) },
+        gc: { ...gc, intervalMs: CLUSTER_INTERVAL_MS, neededAfter: firstDelay() },
       }),
       safePointTimes: SAFE_POINT_TIMES,
     });
@@ -74,7 +71,6 @@ function hurried(original: StorageExports): StorageExports {
 }
 
 if (path !== undefined) {
-  preloadInSqlThreads(import.meta.url);
   const { require } = Module.prototype;
   let storageExports: StorageExports | undefined;
   Module.prototype.require = function (this: Module, id: string): unknown {

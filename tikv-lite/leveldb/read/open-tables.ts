@@ -36,17 +36,27 @@ export abstract class OpenTables {
   readonly #options: OpenTablesOptions;
   /** The current version, and older ones that readers still hold. */
   readonly #versions = new Set<Version>();
+  #cacheBytes: number;
   #metadataBytes = 0;
   #serialWorkQueue: Promise<unknown> = Promise.resolve();
 
   constructor(options: OpenTablesOptions) {
     this.#options = options;
+    this.#cacheBytes = options.cacheBytes;
     this.cache = new BlockCache(options.cacheBytes);
   }
 
   /** The memory of the indexes and the loaded Bloom filters. */
   get metadataBytes(): number {
     return this.#metadataBytes;
+  }
+
+  resizeCache(cacheBytes: number, current: () => Version): Promise<void> {
+    this.#cacheBytes = cacheBytes;
+    return this.runSerially(async () => {
+      await this.divideCacheBudget(current().levels.flat());
+      if (this.cache.sizeBytes > this.cache.capacityBytes) this.cache.clear();
+    });
   }
 
   /** Closes all files, also those that snapshots still hold. */
@@ -71,7 +81,7 @@ export abstract class OpenTables {
 
   /** `tables` begin with the newest level. Its filters are worth the most, because most lookups do not end there. */
   protected async divideCacheBudget(tables: readonly SstableReader[]): Promise<void> {
-    const { cacheBytes } = this.#options;
+    const cacheBytes = this.#cacheBytes;
     let usedBytes = tables.reduce((sum, { indexBytes }) => sum + indexBytes, 0);
     const limitBytes = Math.max(cacheBytes * METADATA_CACHE_SHARE, usedBytes + cacheBytes * MIN_CACHE_SHARE);
     const changed: SstableReader[] = [];
