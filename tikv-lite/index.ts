@@ -115,3 +115,4 @@ export { openStoreNode, type StoreAdapter, type StoreNode } from './server/store
 export { loadEngine, storeEngine } from './server/write-through.ts';
 export type { RequestContext } from './txn/kv-service.ts';
 export { RegionHost } from './txn/region-host.ts';
+export type { RecordCount } from './txn/region-service.ts';

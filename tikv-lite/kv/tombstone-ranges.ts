@@ -61,6 +61,11 @@ export class TombstoneRanges {
     return this.#sizeBytes;
   }
 
+  /** Whether writes do not concern it now. */
+  get isIdle(): boolean {
+    return this.#ranges.length === 0 && this.#activeScans.size === 0;
+  }
+
   /** Removes from the near end of `range` the cached ranges that are valid at `ts`. The result may be empty. */
   skipCached(range: KeyRange, ts: Ts, reverse: boolean): KeyRange {
     const all = this.#ranges;
@@ -114,7 +119,7 @@ export class TombstoneRanges {
   }
 
   invalidateForWrites(operations: readonly WriteOperation[]): void {
-    if (this.#ranges.length === 0 && this.#activeScans.size === 0) return;
+    if (this.isIdle) return;
     for (const operation of operations) {
       if (operation.kind === 'put') this.#invalidateKey(operation.key);
       else if (operation.kind === 'delete') this.#countRemoval(operation.key);

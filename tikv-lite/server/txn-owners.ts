@@ -31,6 +31,8 @@ const MAX_TRANSACTIONS = 65_536;
 export class TxnOwner {
   isPromising = false;
   isClosed = false;
+  /** Silence means nothing, because the client is a thread whose end is always noticed. */
+  maySleep = false;
   /** The client promised a graceful close and has not made one. */
   #awaitsGracefulClose = false;
   #closesGracefully = false;
@@ -62,7 +64,7 @@ export class TxnOwner {
   }
 
   get isGone(): boolean {
-    if (!this.isClosed) return this.quietChecks >= SILENT_CLIENT_TIMEOUT_TICKS;
+    if (!this.isClosed) return !this.maySleep && this.quietChecks >= SILENT_CLIENT_TIMEOUT_TICKS;
     return (
       this.quietChecks >=
       (this.#awaitsGracefulClose ? BROKEN_CONNECTION_TIMEOUT_TICKS : CLOSED_CONNECTION_TIMEOUT_TICKS)

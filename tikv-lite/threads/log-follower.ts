@@ -3,14 +3,16 @@
  * and the ranges that may be locked. It is brought up to date by the reads themselves, so an idle thread does no work.
  */
 
-import type { Key, KeyRange, Ts } from '../../base/index.ts';
+import { type Key, type KeyRange, readBinary, type Ts } from '../../base/index.ts';
 import { type BoundedRange, endOf } from '../kv/key-tree.ts';
+import { TombstoneRanges } from '../kv/tombstone-ranges.ts';
 import { Memtable } from '../leveldb/memtable.ts';
 import { type PublishedView, rangesOf } from './published-view.ts';
 import { HEADER_BYTES, RecordKind, type WriteLog } from './write-log.ts';
 
 /** The records that one read indexes, which takes about two milliseconds. If more are left, the store serves that read. */
 const MAX_RECORDS_PER_CATCH_UP = 2048;
+const NO_VALUE = new Uint8Array(0);
 
 /** A prewrite that has not ended. Most do before a read looks at them, so they are decoded on demand. */
 interface RunningPrewrite {
@@ -23,6 +25,8 @@ export class LogFollower {
   /** The newest first. A change replaces the array. */
   memtables: readonly Memtable[] = [];
   maskedRanges: readonly BoundedRange[] = [];
+  /** It is replaced when records may have been missed. A scan that is under way then reports to the old one. */
+  tombstones = new TombstoneRanges();
   readonly #log: WriteLog;
   readonly #prewrites = new Map<number, RunningPrewrite>();
   /** The segment of each memtable. */
@@ -41,7 +45,9 @@ export class LogFollower {
     this.memtables = this.memtables.slice(0, kept);
     this.#segments = this.#segments.slice(0, kept);
     this.#epoch = view?.epoch;
-    if (kept === 0) this.#offset = view?.startOffset ?? 0;
+    if (kept > 0) return;
+    this.#offset = view?.startOffset ?? 0;
+    this.tombstones = new TombstoneRanges();
   }
 
   /** Returns whether the index has everything that the store had written or locked when it was called. */
@@ -64,6 +70,7 @@ export class LogFollower {
     switch (log.words[at]) {
       case RecordKind.entry:
         this.memtables[0]!.addShared(offset + HEADER_BYTES, log.words[at + 1]!, number);
+        if (!this.tombstones.isIdle) this.#invalidateTombstones(offset + HEADER_BYTES, log.words[at + 1]!, number);
         return;
       case RecordKind.prewrite:
         this.#prewrites.set(number, { offset, ts: log.tsAt(offset), ranges: undefined });
@@ -84,6 +91,13 @@ export class LogFollower {
         return;
       default:
     }
+  }
+
+  #invalidateTombstones(keyStart: number, keyLength: number, valueLength: number): void {
+    const key = readBinary(this.#log.bytes, keyStart, keyStart + keyLength) as Key;
+    this.tombstones.invalidateForWrites([
+      valueLength < 0 ? { kind: 'delete', key } : { kind: 'put', key, value: NO_VALUE },
+    ]);
   }
 
   /** Returns whether a key of the range may have a stored lock. */

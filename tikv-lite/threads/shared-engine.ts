@@ -12,14 +12,16 @@ import {
   type ValueOrPromise,
 } from '../../base/index.ts';
 import { endOf } from '../kv/key-tree.ts';
-import type { KvReader } from '../kv/kv-engine.ts';
+import type { KvCache, KvReader } from '../kv/kv-engine.ts';
 import type { PackedPage } from '../kv/packed-pairs.ts';
+import type { TombstoneRanges } from '../kv/tombstone-ranges.ts';
 import type { Version } from '../leveldb/read/version.ts';
 import { LsmReadView, type ViewContext } from '../leveldb/read/view.ts';
 import { ReadLatency } from '../leveldb/read-latency.ts';
 import { BorrowedTables, type BorrowedTablesOptions } from './borrowed-tables.ts';
 import { LogFollower, overlapsAny } from './log-follower.ts';
 import type { PublishedView, ViewReader } from './published-view.ts';
+import { SharedFastPaths } from './shared-fast-paths.ts';
 import type { WriteLog } from './write-log.ts';
 
 /** The read has to go to the store's thread. */
@@ -33,6 +35,7 @@ export interface SharedEngineOptions extends Pick<Env, 'clock' | 'timers'>, Omit
 
 /** A read throws NotSharedError, DiskError or DamagedTableError if it cannot be served. */
 export class SharedEngine implements KvReader, ViewReader {
+  readonly cache: KvCache = new SharedFastPaths(this);
   readonly follower: LogFollower;
   readonly #tables: BorrowedTables;
   readonly #context: ViewContext;
@@ -70,6 +73,10 @@ export class SharedEngine implements KvReader, ViewReader {
     return this.#view !== undefined;
   }
 
+  get tombstones(): TombstoneRanges {
+    return this.follower.tombstones;
+  }
+
   get isSlow(): boolean {
     return this.#context.latency.isSlow;
   }
@@ -87,15 +94,19 @@ export class SharedEngine implements KvReader, ViewReader {
   }
 
   scan(range: KeyRange, limit: number, reverse: boolean, maxBytes?: number): ValueOrPromise<readonly KvPair[]> {
-    this.#requireUnmasked(range);
-    const view = this.#currentView();
+    const view = this.viewOf(range);
     return limit <= 0 ? [] : whileHeld(view, view.scan(range, limit, reverse, maxBytes));
   }
 
   scanPacked(range: KeyRange, limit: number): ValueOrPromise<PackedPage> {
-    this.#requireUnmasked(range);
-    const view = this.#currentView();
+    const view = this.viewOf(range);
     return whileHeld(view, view.scanPacked(range, limit));
+  }
+
+  viewOf(range: KeyRange): LsmReadView {
+    const view = this.#currentView();
+    this.#requireUnmasked(range);
+    return view;
   }
 
   #currentView(): LsmReadView {

@@ -1,8 +1,18 @@
 /** Opens a single server's store to the SQL threads of its process. */
 
-import { assert, type KeyRange, MIN_KEY, type ThreadLink, type Timers, type Ts } from '../../base/index.ts';
+import {
+  assert,
+  type KeyRange,
+  MIN_KEY,
+  type TableId,
+  type ThreadLink,
+  type Timers,
+  type Ts,
+} from '../../base/index.ts';
+import { recordRange } from '../../engine/index.ts';
 import { CachedEngine } from '../cache/cached-engine.ts';
 import { LevelEngine } from '../leveldb/level-engine.ts';
+import type { ReadTs } from '../mvcc/read.ts';
 import type { StoreNode } from '../server/store-node.ts';
 import { TxnOwner, TxnOwners } from '../server/txn-owners.ts';
 import type { RegionArguments, RegionMethod, RequestContext } from '../txn/kv-service.ts';
@@ -19,7 +29,8 @@ export interface ThreadStoreService {
   /** Asks for views. */
   subscribe(): void;
   release(viewNumber: number): void;
-  keepAlive(): void;
+  /** Returns the stored row count. `counted` is the result of a scan, which the store keeps if it has none. */
+  countRecords(table: TableId, at: ReadTs, counted: number | undefined): number | undefined;
 }
 
 export class SharedStore {
@@ -58,10 +69,10 @@ export class SharedStore {
   serve(link: ThreadLink): () => void {
     const owner = new TxnOwner();
     owner.enableLivenessTracking(true);
+    owner.maySleep = true;
     let views: ViewSubscription | undefined;
     link.serve<ThreadStoreService>(STORE_SERVICE, {
       call: (context, method, args) => {
-        owner.recordActivity();
         if (method === 'pessimisticLock' || method === 'lockRanges' || method === 'txnHeartBeat')
           this.#owners.assignOwner((args[0] as { readonly startTs: Ts }).startTs, owner);
         return this.#node.own.call(context, method, args);
@@ -70,7 +81,7 @@ export class SharedStore {
         views = this.#publisher.subscribe(link.remote<ViewReader>(READER_SERVICE));
       },
       release: (viewNumber) => views?.release(viewNumber),
-      keepAlive: () => owner.recordActivity(),
+      countRecords: (table, at, counted) => this.#countRecords(table, at, counted),
     });
     return () => {
       views?.close();
@@ -82,6 +93,17 @@ export class SharedStore {
     this.#node.host.concurrency.announcer = undefined;
     this.#publisher.close();
     this.#owners.close();
+  }
+
+  #countRecords(table: TableId, at: ReadTs, counted: number | undefined): number | undefined {
+    try {
+      const count = this.#node.host.regionAtOrBefore(recordRange(table).start)?.shortcuts?.countRecords?.(table, at);
+      if (count?.kind === 'wanted' && counted !== undefined) count.tell(counted);
+      return count?.kind === 'known' ? count.records : undefined;
+    } catch (error) {
+      ignoreRegionError(error);
+      return undefined;
+    }
   }
 
   /** While a region does not serve, its locks are unknown. */

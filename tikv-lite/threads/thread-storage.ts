@@ -14,7 +14,6 @@ import type { PdClient } from '../../pd/index.ts';
 import { ChangeNotices } from '../client/change-notices.ts';
 import { ClientStorage } from '../client/client-storage.ts';
 import { GARBAGE_COLLECTION } from '../client/garbage-collector.ts';
-import { HeartBeats } from '../client/heart-beats.ts';
 import { IntentAttacher } from '../client/locks/intent-attacher.ts';
 import { RegionCache } from '../client/region-cache.ts';
 import type { RegionRouter } from '../client/region-router.ts';
@@ -61,7 +60,6 @@ export class ThreadStorage extends ClientStorage {
       timers,
       random,
       gc: { ...GARBAGE_COLLECTION, neededAfter, isCollector: false },
-      heartBeats: new HeartBeats(timers, () => stores.sendKeepAlive()),
     });
     this.notices = new ChangeNotices(pd, timers);
     this.context.garbage.advance(options.safePoint);

@@ -12,13 +12,16 @@ import {
   type Remote,
   reportIfBug,
   type StoreId,
+  type TableId,
   type ThreadLink,
   type ValueOrPromise,
 } from '../../base/index.ts';
+import type { BorrowedPage, BorrowedPairs, BorrowedRanges } from '../kv/borrowed-pairs.ts';
+import type { KeySet } from '../kv/key-set.ts';
 import type { PackedScanPage } from '../mvcc/packed-page.ts';
 import { LockedRead, type ReadTs, readNewest } from '../mvcc/read.ts';
 import type { RegionArguments, RegionMethod, RegionReply, RequestContext, StoreClient } from '../txn/kv-service.ts';
-import type { RegionFastPaths } from '../txn/region-service.ts';
+import type { RecordCount, RegionFastPaths } from '../txn/region-service.ts';
 import { scanRanges } from '../txn/scan-ranges.ts';
 import type { ViewReader } from './published-view.ts';
 import { SharedEngine } from './shared-engine.ts';
@@ -45,13 +48,13 @@ export class ThreadStores implements StoreClient, RegionFastPaths {
   readonly calls = { local: 0, remote: 0 };
   readonly #engine: SharedEngine;
   readonly #reads: SharedReads;
-  readonly #call: Remote<ThreadStoreService>['call'];
+  readonly #remote: Remote<ThreadStoreService>;
   readonly #notified: Notified<ThreadStoreService>;
 
   constructor(options: ThreadStoresOptions) {
     const { link, timers } = options;
     const log = new WriteLog(options.memory);
-    this.#call = link.remote<ThreadStoreService>(STORE_SERVICE).call;
+    this.#remote = link.remote<ThreadStoreService>(STORE_SERVICE);
     this.#notified = link.notified<ThreadStoreService>(STORE_SERVICE);
     this.#engine = new SharedEngine({ ...options, log, release: this.#notified.release });
     this.#reads = new SharedReads(this.#engine, log.maxTs, timers);
@@ -110,7 +113,7 @@ export class ThreadStores implements StoreClient, RegionFastPaths {
 
   #send<M extends RegionMethod>(context: RequestContext, method: M, args: RegionArguments<M>): Promise<RegionReply<M>> {
     this.calls.remote++;
-    const reply = this.#call(context, method, args) as Promise<RegionReply<M>>;
+    const reply = this.#remote.call(context, method, args) as Promise<RegionReply<M>>;
     const mayBeLocked = method === 'get' || method === 'getLatest' || method === 'scan' || method === 'coprocessor';
     return mayBeLocked ? reply.then(withLockedReadClass) : reply;
   }
@@ -124,39 +127,52 @@ export class ThreadStores implements StoreClient, RegionFastPaths {
     }
   }
 
-  sendKeepAlive(): boolean {
-    this.#notified.keepAlive();
-    return false;
-  }
-
   close(): Promise<void> {
     return this.#engine.close();
   }
 
-  // Of the fast paths, this thread has only the one that needs no range cache.
+  // The fast paths need no region, because the store has all of them.
 
   fastPathsOf(): RegionFastPaths {
     return this;
   }
 
-  scanPacked(range: KeyRange, at: ReadTs, limit: number): ValueOrPromise<PackedScanPage | undefined> {
+  /** Returns undefined, so that the caller uses an ordinary command, if a lock may concern the read or if it fails. */
+  #tryRead<Result>(at: ReadTs, ranges: readonly KeyRange[], read: () => Result): Result | undefined {
     try {
-      if (!this.#reads.canRead(at.ts, [range])) return undefined;
-      const page = this.#reads.scanPacked(range, at, limit, undefined);
-      return isPromise(page) ? page.catch(reportIfBug) : page;
+      return this.#reads.canRead(at.ts, ranges) ? read() : undefined;
     } catch (error) {
       return reportIfBug(error);
     }
   }
 
-  borrowRanges(): undefined {}
+  scanPacked(range: KeyRange, at: ReadTs, limit: number): ValueOrPromise<PackedScanPage | undefined> {
+    const page = this.#tryRead(at, [range], () => this.#reads.scanPacked(range, at, limit, undefined));
+    return isPromise(page) ? page.catch(reportIfBug) : page;
+  }
 
-  borrowPage(): undefined {}
+  borrowRanges(ranges: readonly KeyRange[], at: ReadTs, limit: number): BorrowedRanges | undefined {
+    return this.#tryRead(at, ranges, () => this.#reads.borrowRanges(ranges, at, limit));
+  }
+
+  borrowPage(range: KeyRange, at: ReadTs, limit: number, reverse: boolean): BorrowedPage | undefined {
+    return this.#tryRead(at, [range], () => this.#reads.borrowPage(range, at, limit, reverse));
+  }
+
+  borrowKeys(keys: KeySet, at: ReadTs, into: BorrowedPairs): boolean {
+    return this.#tryRead(at, [keys.range], () => this.#reads.borrowKeys(keys, at, into)) === true;
+  }
 
   packCached(): undefined {}
 
-  borrowKeys(): boolean {
-    return false;
+  countRecords(table: TableId, at: ReadTs): RecordCount {
+    const tell = (records: number): void => this.#notified.countRecords(table, at, records);
+    const answer = this.#remote
+      .countRecords(table, at, undefined)
+      .then((records): RecordCount => (records === undefined ? { kind: 'wanted', tell } : { kind: 'known', records }));
+    // A query that ends before it is opened never awaits the answer.
+    answer.catch(reportIfBug);
+    return { kind: 'asked', answer };
   }
 }
 

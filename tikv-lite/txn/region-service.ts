@@ -119,6 +119,8 @@ export interface ReleaseRangesRequest extends Pick<RangeLockRequest, 'startTs' |
  */
 export type RecordCount =
   | { readonly kind: 'known'; readonly records: number }
+  /** Another thread has the count. */
+  | { readonly kind: 'asked'; readonly answer: Promise<RecordCount> }
   | { readonly kind: 'wanted'; readonly tell: (records: number) => void };
 
 /**

@@ -12,6 +12,9 @@ export class MemtableCursor extends Cursor {
   /** The number of entries when the position was found. */
   #entryCountAtSeek = 0;
   #entry = NO_ENTRY;
+  /** The last leaf whose far end was compared with the range, and whether that is inside it. A write resets it. */
+  #comparedLeaf = -1;
+  #isLeafInRange = false;
 
   constructor(request: ScanRequest, age: number, memtable: Memtable, visible: number, firstEntry = 0) {
     super(request, age);
@@ -39,11 +42,14 @@ export class MemtableCursor extends Cursor {
 
   next(): void {
     const memtable = this.#memtable;
-    if (this.#entryCountAtSeek !== memtable.count) memtable.seek(memtable.keyOf(this.#entry), this, this.#position);
-    this.#entryCountAtSeek = memtable.count;
+    if (this.#entryCountAtSeek !== memtable.count) {
+      memtable.seek(memtable.keyOf(this.#entry), this, this.#position);
+      this.#entryCountAtSeek = memtable.count;
+      this.#comparedLeaf = -1;
+    }
     for (
       let newest = this.#advancePosition();
-      newest !== NO_ENTRY && this.#isInRange(newest);
+      newest !== NO_ENTRY && (this.#isInLeafWithinRange() || this.#isInRange(newest));
       newest = this.#advancePosition()
     ) {
       this.#entry = memtable.visibleEntry(newest, this.#visibleEntryCount);
@@ -75,6 +81,17 @@ export class MemtableCursor extends Cursor {
       position.slot = step > 0 ? 0 : leaf!.count - 1;
     }
     return leaf!.entries[position.slot]!;
+  }
+
+  /** Most scans end within their first entries, so the leaf of those is not compared. */
+  #isInLeafWithinRange(): boolean {
+    const { leaf } = this.#position;
+    if (leaf !== this.#comparedLeaf) {
+      const { entries, count } = this.#memtable.leaves[leaf]!;
+      this.#isLeafInRange = this.#comparedLeaf >= 0 && this.#isInRange(entries[this.request.step > 0 ? count - 1 : 0]!);
+      this.#comparedLeaf = leaf;
+    }
+    return this.#isLeafInRange;
   }
 
   #isInRange(entry: number): boolean {

@@ -11,11 +11,12 @@ import {
   type Key,
   type KeyRange,
   type KvPair,
+  reportIfBug,
   type Timers,
   type ValueOrPromise,
   yieldNow,
 } from '../../../base/index.ts';
-import { compareEntry, findEntry, type KeySlice } from '../../kv/entries.ts';
+import { compareEntry, findEntry, type KeySlice, type PackedEntries } from '../../kv/entries.ts';
 import { type PackedPage, PackedPairs } from '../../kv/packed-pairs.ts';
 import { PAGE_BYTES } from '../../kv/page-size.ts';
 import { type Memtable, NO_ENTRY } from '../memtable.ts';
@@ -55,6 +56,8 @@ class CacheMiss {
 }
 
 type LookupResult = Uint8Array | undefined | CacheMiss;
+
+type EntryReader = (entries: PackedEntries, entry: number) => Uint8Array | undefined;
 
 /** A lookup of `fetch`, with the position of its key. */
 type WaitingLookup = readonly [at: number, miss: CacheMiss];
@@ -100,10 +103,15 @@ export class LsmReadView {
   }
 
   get(key: Key): Uint8Array | undefined {
-    let found = this.#lookUp(key);
+    return this.find(key, valueAt);
+  }
+
+  /** Passes the key's newest entry, which may be a deletion, to `take`. The entry is valid only during that call. */
+  find(key: Key, take: EntryReader): Uint8Array | undefined {
+    let found = this.#lookUp(key, take);
     while (found instanceof CacheMiss) {
       const stored = found.table.readNow(found.block, found.block + 1);
-      found = this.#resumeLookup(key, found, stored);
+      found = this.#resumeLookup(key, found, stored, take);
       releaseBlocks(stored);
     }
     return found;
@@ -142,6 +150,22 @@ export class LsmReadView {
     return chain(scanned, (next) => ({ pairs, next: next ?? part?.rest?.start }));
   }
 
+  /** Scans until the sink has `limit` pairs. Returns false if that needs a wait or `maxBytes`. The view must have no mask. */
+  scanNow(range: KeyRange, limit: number, reverse: boolean, maxBytes: number, sink: PairSink): boolean {
+    if (range.end !== undefined && range.end <= range.start) return true;
+    const request = new ScanRequest(range, limit, reverse, maxBytes);
+    const merge = new MergingIterator(request, sink, this.#cursorsFor(request));
+    const result = merge.run(false);
+    if (result instanceof Promise) {
+      this.version.hold();
+      void result.catch(reportIfBug).then(() => {
+        merge.close();
+        this.version.release();
+      });
+    } else merge.close();
+    return result === 'complete' && sink.size < maxBytes;
+  }
+
   /** Continues a scan of a view with range tombstones. */
   #scanParts(
     range: KeyRange | undefined,
@@ -168,20 +192,20 @@ export class LsmReadView {
     return this.#visibleEntryCounts?.[age] ?? this.memtables[age]!.count;
   }
 
-  #lookUp(key: Key): LookupResult {
+  #lookUp(key: Key, take: EntryReader = valueAt): LookupResult {
     const masked = this.#mask?.find(key);
     if (masked === NO_ENTRY) return undefined;
-    if (masked !== undefined) return valueAt(this.#mask!.laterWrites.chunkOf(masked), masked);
+    if (masked !== undefined) return take(this.#mask!.laterWrites.chunkOf(masked), masked);
     const slice = scratchSliceOf(key);
     for (let age = 0; age < this.memtables.length; age++) {
       const memtable = this.memtables[age]!;
       const entry = memtable.find(key, slice, this.#visibleMemtableEntries(age));
-      if (entry !== NO_ENTRY) return valueAt(memtable.chunkOf(entry), entry);
+      if (entry !== NO_ENTRY) return take(memtable.chunkOf(entry), entry);
     }
-    return this.#lookUpFrom(0, key, slice);
+    return this.#lookUpFrom(0, key, slice, take);
   }
 
-  #lookUpFrom(firstLevel: number, key: Key, slice: KeySlice): LookupResult {
+  #lookUpFrom(firstLevel: number, key: Key, slice: KeySlice, take: EntryReader): LookupResult {
     const { levels } = this.version;
     const hash = bloomHash(slice);
     for (let level = firstLevel; level < levels.length; level++) {
@@ -193,17 +217,22 @@ export class LsmReadView {
       if (!table.mayContain(block, hash)) continue;
       const slab = table.cachedSlab(block);
       if (slab === undefined) return new CacheMiss(level, table, block);
-      const value = findValueInBlock(slab, table, block, slice);
+      const value = findValueInBlock(slab, table, block, slice, take);
       if (value !== null) return value;
     }
     return undefined;
   }
 
-  #resumeLookup(key: Key, { level, table, block }: CacheMiss, stored: StoredBlocks): LookupResult {
+  #resumeLookup(
+    key: Key,
+    { level, table, block }: CacheMiss,
+    stored: StoredBlocks,
+    take: EntryReader = valueAt,
+  ): LookupResult {
     const slab = table.cachedSlab(block) ?? table.load(stored, block, false);
     const slice = scratchSliceOf(key);
-    const value = findValueInBlock(slab, table, block, slice);
-    return value === null ? this.#lookUpFrom(level + 1, key, slice) : value;
+    const value = findValueInBlock(slab, table, block, slice, take);
+    return value === null ? this.#lookUpFrom(level + 1, key, slice, take) : value;
   }
 
   async #fetchLastKey(
@@ -307,10 +336,11 @@ function findValueInBlock(
   table: SstableReader,
   block: number,
   key: KeySlice,
+  take: EntryReader,
 ): Uint8Array | undefined | null {
   const { slab, first, end } = table.entries(block, cached, key, key);
   const entry = findEntry(slab, key, first, end);
-  return entry < end && compareEntry(slab, entry, key, 0) === 0 ? valueAt(slab, entry) : null;
+  return entry < end && compareEntry(slab, entry, key, 0) === 0 ? take(slab, entry) : null;
 }
 
 function closeMerge(merge: MergingIterator, isPage: boolean): Key | undefined {
