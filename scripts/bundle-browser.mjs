@@ -91,8 +91,8 @@ const browserEnvironment = {
     return (source.startsWith('.') && REPLACED_FILES.get(join(importer, '..', source))) || null;
   },
   load(id) {
-    // MySQL has no such character set.
-    if (id.endsWith(join('iconv-lite', 'encodings', 'utf7.js'))) return 'module.exports = {};';
+    // Only the East Asian character sets use iconv-lite.
+    if (/iconv-lite.encodings.(utf7|sbcs-[\w-]+)\.js$/.test(id)) return 'module.exports = {};';
     if (SERVER_FILES.has(id)) {
       const refusal = (name) =>
         `export function ${name}() { throw unavailableInBrowser('A cluster or a helper process'); }`;
