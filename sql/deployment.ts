@@ -4,6 +4,8 @@ import type { Env, ValueOrPromise } from '../base/index.ts';
 import { type ClusterClock, type ClusterView, openClusterClock } from '../tikv-lite/index.ts';
 import { localCoordination } from './coordination/local-coordination.ts';
 import type { FeatureUpgrade } from './coordination/membership/feature-upgrade.ts';
+import type { ShownServices } from './infoschema/virtual-rows.ts';
+import type { ProviderDecorator } from './infoschema/virtual-schemas.ts';
 import { Catalog } from './schema/catalog/catalog.ts';
 import { recoverIdCounters } from './schema/table/resume-ids.ts';
 import { localGatewayGroup } from './session/cluster/local-gateway-group.ts';
@@ -18,6 +20,8 @@ export interface Deployment extends SessionCoordination {
   readonly regions: ClusterView | undefined;
   /** Finishes a rolling upgrade of a cluster. */
   readonly upgrade: FeatureUpgrade | undefined;
+  /** Makes the system tables show the sessions of all SQL threads. */
+  shareSystemTables?(server: ShownServices): ProviderDecorator;
   /** Takes back the ids that a crash has left reserved. Only a single server knows that no other one has used them. */
   recoverIds(): ValueOrPromise<void>;
 }

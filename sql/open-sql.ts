@@ -128,7 +128,12 @@ export async function openSql(given: SqlOptions): Promise<SqlLayer> {
   await followSettings(context);
   statistics.start(() => context.globals.number('innodb_stats_auto_recalc') === 1);
   const nextId = (table: TableInfo): ValueOrPromise<bigint> => catalog.ids.peek(table);
-  const schemas = createVirtualSchemas(context, () => catalog.snapshot(), { nextId, statistics });
+  const schemas = createVirtualSchemas(
+    context,
+    () => catalog.snapshot(),
+    { nextId, statistics },
+    deployment.shareSystemTables?.(context),
+  );
   for (const schema of schemas) catalog.registerVirtualSchema(schema);
   const slots = context.binlog && new SlotTracker(context, storage, context.binlog);
   slots?.start();

@@ -35,6 +35,7 @@ export type ShownServices = CommonServices &
     | 'settings'
     | 'status'
     | 'summaries'
+    | 'systemTimeZone'
     | 'threads'
     | 'userLocks'
   >;

@@ -100,11 +100,14 @@ const sysDefinitions = new SysDefinitions(SCHEMAS.length - 1);
 /** The definitions are parsed on first use, and shared by all servers in a process. */
 const tablesBySchema: (readonly SystemTableDefinition[])[] = [];
 
+export type ProviderDecorator = (schema: string, table: string, provider: RowProvider) => RowProvider;
+
 /** `catalog` returns the latest schema on each call. `tables` supplies the ids and statistics of stored tables. */
 export function createVirtualSchemas(
   server: ShownServices,
   catalog: () => CatalogSnapshot,
   tables: Pick<VirtualContext, 'nextId' | 'statistics'>,
+  decorate: ProviderDecorator = (_schema, _table, provider) => provider,
 ): readonly VirtualSchema[] {
   const virtualTable = (table: SystemTableDefinition, provider: RowProvider): VirtualTable => ({
     get info() {
@@ -123,7 +126,10 @@ export function createVirtualSchemas(
     tablesBySchema[i] ??= parseTables(lines, i);
     for (const table of tablesBySchema[i]) {
       const key = table.name.toLowerCase();
-      schema.tables.set(key, virtualTable(table, providers[key] ?? unfilledTableProvider(name, table.name)));
+      schema.tables.set(
+        key,
+        virtualTable(table, decorate(name, key, providers[key] ?? unfilledTableProvider(name, table.name))),
+      );
     }
     return name === 'sys' ? withSysDefinitions(schema) : schema;
   });

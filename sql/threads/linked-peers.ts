@@ -29,7 +29,6 @@ export function newPeerCounters(threads: number): PeerCounters {
 }
 
 export class LinkedPeers implements PeerThreads {
-  /** The number of this thread. The first has 0. */
   readonly own: number;
   readonly counters: PeerCounters;
   readonly #timers: Timers;
@@ -62,6 +61,10 @@ export class LinkedPeers implements PeerThreads {
 
   get isFirst(): boolean {
     return this.own === 0;
+  }
+
+  get hasOthers(): boolean {
+    return this.#links.size > 0;
   }
 
   get linkToFirst(): ThreadLink {

@@ -12,6 +12,7 @@ import type { GatewayGroup, LocalGatewayServices } from '../session/cluster/gate
 import { localGatewayGroup } from '../session/cluster/local-gateway-group.ts';
 import { addressOf } from '../session/dispatch/open-server-context.ts';
 import type { LinkedPeers } from './linked-peers.ts';
+import { sharedSystemTables } from './shared-tables.ts';
 import { SoleThread } from './sole-thread.ts';
 import { type ThreadCoordination, threadCoordination } from './thread-coordination.ts';
 import { threadGlobals } from './thread-globals.ts';
@@ -50,6 +51,7 @@ export class ThreadDeployment {
       upgrade: undefined,
       newGatewayGroup: (local) => this.#newGatewayGroup(coordination, local),
       newSharedGlobals: (local) => threadGlobals(local, peers, coordination.settings),
+      shareSystemTables: (server) => sharedSystemTables(server, peers),
       recoverIds: () => (sole.isAlone ? recoverIdCounters(catalog, clock) : undefined),
     };
   };

@@ -228,6 +228,70 @@ describe('SQL threads', { skip: !canMoveSockets() && 'this Node.js cannot move s
     await administrator.end();
   });
 
+  test('performance_schema and the statements about a connection cover all threads', async () => {
+    const [a, b, c] = clients as [Connection, Connection, Connection];
+    const schema = 'performance_schema';
+    for (const table of ['table_io_waits_summary_by_table', 'events_errors_summary_global_by_error'])
+      await a.query(`TRUNCATE ${schema}.${table}`);
+    await b.query(`TRUNCATE ${schema}.events_statements_summary_global_by_event_name; FLUSH STATUS`);
+    for (const client of clients) {
+      await client.query('DO 1; INSERT INTO heap VALUES (0)');
+      await assert.rejects(client.query('SELECT missing'), { errno: 1054 });
+    }
+    for (const query of [
+      'COUNT(*) FROM @.processlist',
+      "current_connections FROM @.users WHERE user = 'root'",
+      'COUNT(DISTINCT thread_id) FROM @.events_statements_history',
+      "count_insert FROM @.table_io_waits_summary_by_table WHERE object_name = 'heap'",
+      'sum_error_raised FROM @.events_errors_summary_global_by_error WHERE first_seen <= last_seen',
+      `count_star FROM @.events_statements_summary_global_by_event_name
+         WHERE event_name = 'statement/sql/do' AND avg_timer_wait BETWEEN min_timer_wait AND max_timer_wait`,
+    ])
+      assert.equal(Number(await one(c, `SELECT ${query.replace('@', schema)}`)), THREADS, query);
+    const parts = `SELECT event_name FROM ${schema}.memory_summary_global_by_event_name`;
+    assert.ok((await columnOf(c, parts)).includes('memory/shoal/range_cache'));
+    await a.query(
+      `CREATE USER watcher; GRANT SELECT ON ${schema}.* TO watcher; CREATE RESOURCE GROUP g RU_PER_SEC = 1000000`,
+    );
+    const watcher = await connect({
+      uri: Object.assign(new URL(server.url), { username: 'watcher', password: '' }).href,
+    });
+    assert.deepEqual(await columnOf(watcher, `SELECT id FROM ${schema}.processlist`), [watcher.threadId]);
+    await watcher.end();
+    await a.query(`SET RESOURCE GROUP g FOR ${b.threadId}`);
+    await b.query('SELECT SUM(v) FROM t');
+    assert.ok((await columnOf(c, 'SELECT resource_group_name FROM information_schema.resource_use')).includes('g'));
+    await b.query('SET RESOURCE GROUP `default`; DROP RESOURCE GROUP g');
+    const sleeping = b.query('SELECT SLEEP(600) FROM t');
+    await eventually(async () => void (await a.query(`EXPLAIN FOR CONNECTION ${b.threadId}`)));
+    await Promise.allSettled([sleeping, a.query(`KILL QUERY ${b.threadId}`)]);
+  });
+
+  test('scans, lookups and counts follow the inserts and deletes of other threads', async () => {
+    const [writer, reader] = clients as [Connection, Connection];
+    const rows =
+      'WITH RECURSIVE r (n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM r WHERE n < 900) SELECT n, n % 7, n FROM r';
+    await writer.query(`CREATE TABLE queue (id INT PRIMARY KEY, k INT, v INT, KEY (k)); INSERT INTO queue ${rows}`);
+    const all = Array.from({ length: 900 }, (_, at) => at + 1);
+    for (const [sql, ids] of [
+      ['DELETE FROM queue WHERE id <= 600', all.slice(600)],
+      ['INSERT INTO queue VALUES (301, 0, 301)', [301, ...all.slice(600)]],
+      ['OPTIMIZE TABLE queue; DELETE FROM queue WHERE id > 700', [301, ...all.slice(600, 700)]],
+    ] as const) {
+      await writer.query(sql);
+      for (let round = 0; round < 2; round++) {
+        assert.deepEqual(await columnOf(reader, 'SELECT id FROM queue ORDER BY id LIMIT 2'), ids.slice(0, 2));
+        assert.equal(await one(reader, 'SELECT id FROM queue ORDER BY id DESC LIMIT 1'), ids.at(-1));
+        assert.equal(await one(reader, 'SELECT COUNT(*) FROM queue'), ids.length);
+        const byIndex = await columnOf(reader, 'SELECT v FROM queue FORCE INDEX (k) WHERE k IN (0, 3) ORDER BY v');
+        assert.deepEqual(
+          byIndex,
+          ids.filter((id) => id % 7 === 0 || id % 7 === 3),
+        );
+      }
+    }
+  });
+
   test('every thread uses the one binlog, the one columnar replica and the backups', async () => {
     const [a, b] = clients as [Connection, Connection];
     await a.query('ALTER TABLE t SET TIFLASH REPLICA 1');

@@ -17,6 +17,7 @@ import { accountName } from '../../schema/privilege/account-store.ts';
 import { reloadsTls } from '../../schema/privilege/other-statements.ts';
 import { isSystemRole } from '../../schema/privilege/roles.ts';
 import type { Process } from '../monitoring/process-list.ts';
+import { clearFigures } from '../monitoring/thread-totals.ts';
 import type { Session, SessionWith } from '../state/session.ts';
 import { runAnalyze } from './analyze.ts';
 import { resetBinaryLogs, rotateBinaryLog } from './binary-logs.ts';
@@ -40,6 +41,9 @@ import { checksumTables, checkTable } from './table-checks.ts';
 
 type MaintenanceSession = SessionWith<
   | 'accounts'
+  | 'activities'
+  | 'summaries'
+  | 'threads'
   | 'binlog'
   | 'gateways'
   | 'gtidClaims'
@@ -121,7 +125,7 @@ async function runFlush(session: MaintenanceSession, statement: FlushStatement):
   }
   if (statement.targets.includes('status')) {
     session.usage.counters.reset();
-    session.server.status.flush(session.server.processes.size);
+    await clearFigures(session.server, 'global_status');
   }
   if (statement.targets.includes('user_resources')) {
     session.server.usage.resetHourlyUsage();

@@ -8,6 +8,7 @@ import {
   type ResourceGroupStatement,
   type SetResourceGroup,
 } from '../../../parser/index.ts';
+import { visitConnection } from '../monitoring/thread-connections.ts';
 import type { RunawayWatch } from '../resource-groups/group-store.ts';
 import {
   actionOf,
@@ -27,7 +28,7 @@ export const RESOURCE_GROUP_COMMANDS = {
   'resource-group': handlerOf(runResourceGroup),
   'set-resource-group': handlerOf(setResourceGroup),
   'query-watch': handlerOf(runQueryWatch),
-} satisfies Commands<SessionWith<'processes' | 'resources' | 'settings'>>;
+} satisfies Commands<SessionWith<'processes' | 'resources' | 'settings' | 'threads'>>;
 
 async function runResourceGroup(
   session: SessionWith<'resources' | 'settings'>,
@@ -67,13 +68,15 @@ export function showCreateGroup(session: SessionWith<'resources'>, name: string)
   return { columns, rows: [[group.name, createGroupText(group)]] };
 }
 
-function setResourceGroup(session: SessionWith<'processes' | 'resources'>, { name, threads }: SetResourceGroup): void {
+async function setResourceGroup(
+  session: SessionWith<'processes' | 'resources' | 'threads'>,
+  { name, threads }: SetResourceGroup,
+): Promise<void> {
   requireGroup(session, name.name);
-  const { processes } = session.server;
-  const targets = threads.length === 0 ? [session.process] : threads.map((id) => processes.find(id));
-  const missing = threads.find((id) => processes.find(id) === undefined);
-  if (missing !== undefined) throw sqlErrors.noSuchThread(missing);
-  for (const target of targets) if (target !== undefined) target.resourceGroup = name.name;
+  if (threads.length === 0) session.process.resourceGroup = name.name;
+  for (const id of threads)
+    if ((await visitConnection(session.server, id)) === undefined) throw sqlErrors.noSuchThread(id);
+  for (const id of threads) await visitConnection(session.server, id, name.name);
 }
 
 const WATCH_COLUMNS = [resultColumn('id', fieldTypes.bigint())];

@@ -18,6 +18,7 @@ import { defaultLogFiles, ServerLogs, type ServerLogsOptions } from '../monitori
 import { ProcessList } from '../monitoring/process-list.ts';
 import { ServerStatus } from '../monitoring/server-status.ts';
 import { StatementSummaries } from '../monitoring/statement-summaries.ts';
+import { shareConnections } from '../monitoring/thread-connections.ts';
 import { shareTotals } from '../monitoring/thread-totals.ts';
 import { BindingStore } from '../plan-bindings/binding-store.ts';
 import { PlanCache } from '../plan-cache/plan-cache.ts';
@@ -148,6 +149,7 @@ export async function openServerContext(
     groups: await ResourceGroupStore.open(storage),
     address,
     coordination,
+    thread: options.threads?.own,
   });
   resources.setConcurrencyLimit(globals.number('innodb_thread_concurrency'));
   const logs = new ServerLogs({
@@ -253,7 +255,8 @@ export async function openServerContext(
       return announcedVersion.text;
     },
   };
-  shareTotals(context);
+  await shareTotals(context);
+  shareConnections(context);
   await shareAccountUsage(context);
   const { memoryBudget, transfers } = options;
   memoryBudget?.trackStatementUsage(context.memory);

@@ -1,6 +1,8 @@
 /** The other SQL threads of this server, which together appear to clients as one server. */
 
 export interface PeerThreads {
+  /** The number of this thread. The first has 0. */
+  readonly own: number;
   /** This thread runs the store, and reports on the process. */
   readonly isFirst: boolean;
   /** The number of sessions that are logged in on the other threads. */

@@ -19,7 +19,7 @@ export class ServerStatus {
   /** The errors that statements have returned. The keys are error numbers, which have 16 bits. */
   readonly errors = new Map<number, ErrorTotals>();
   /** On the monotonic clock. */
-  readonly startedMs: number;
+  startedMs: number;
   deadlocks = 0;
   rowLockTimeouts = 0;
   longestRowLockWaitMs = 0;
@@ -34,6 +34,17 @@ export class ServerStatus {
     this.startedMs = clock.monotonicMs();
     this.#flushedMs = this.startedMs;
     this.maxUsedConnectionsAtMs = clock.nowMs();
+  }
+
+  /** The times since the start and since FLUSH STATUS. A SQL thread takes them over from the first one. */
+  get agesMs(): readonly [number, number] {
+    const nowMs = this.#clock.monotonicMs();
+    return [nowMs - this.startedMs, nowMs - this.#flushedMs];
+  }
+
+  set agesMs([upMs, flushedMs]: readonly [number, number]) {
+    const nowMs = this.#clock.monotonicMs();
+    [this.startedMs, this.#flushedMs] = [nowMs - upMs, nowMs - flushedMs];
   }
 
   uptimeSeconds(): number {

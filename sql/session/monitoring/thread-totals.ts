@@ -2,18 +2,23 @@
 
 import { chain, type ValueOrPromise } from '../../../base/index.ts';
 import { type CounterName, StatusCounters } from '../../statement/status-counters.ts';
+import type { AccountActivities } from './account-activity.ts';
 import type { PeerThreads } from './peer-threads.ts';
 import type { ProcessList } from './process-list.ts';
 import type { ServerStatus } from './server-status.ts';
 import { type SentSummary, type StatementSummaries, StatementSummary } from './statement-summaries.ts';
 
-const [STATUS_TOPIC, SUMMARIES_TOPIC, CLEAR_TOPIC] = ['status', 'summaries', 'clear summaries'];
+const [STATUS_TOPIC, SUMMARIES_TOPIC, CLEAR_TOPIC, AGES_TOPIC] = ['status', 'summaries', 'clear', 'ages'];
 
 interface Counting {
   readonly status: ServerStatus;
   readonly processes: ProcessList;
   readonly summaries: StatementSummaries;
   readonly threads?: PeerThreads | undefined;
+}
+
+interface Clearing extends Counting {
+  readonly activities: AccountActivities;
 }
 
 /** The figures that add up. */
@@ -51,11 +56,14 @@ function threadStatusOf(server: Counting): ThreadStatus {
 }
 
 /** Lets the other threads ask for this one's figures. */
-export function shareTotals(server: Counting): void {
-  const { threads, summaries } = server;
+export async function shareTotals(server: Clearing): Promise<void> {
+  const { threads, summaries, status } = server;
   threads?.answer(STATUS_TOPIC, () => threadStatusOf(server));
   threads?.answer(SUMMARIES_TOPIC, () => summaries.all().map((summary) => summary.toSent(summaries.toEpochMs(0))));
-  threads?.answer(CLEAR_TOPIC, () => summaries.clear());
+  threads?.answer(CLEAR_TOPIC, (table: string) => clearOwnFigures(server, table));
+  if (threads?.isFirst === true) threads.answer(AGES_TOPIC, () => status.agesMs);
+  else if (threads !== undefined)
+    status.agesMs = ((await threads.askAny(AGES_TOPIC, undefined)) ?? status.agesMs) as ServerStatus['agesMs'];
 }
 
 export function statusTotals(server: Counting): ValueOrPromise<StatusTotals> {
@@ -95,7 +103,17 @@ export function allSummaries({ threads, summaries }: Counting): ValueOrPromise<r
   });
 }
 
-export function clearSummaries({ threads, summaries }: Counting): Promise<void> | undefined {
-  summaries.clear();
-  return threads?.askAll(CLEAR_TOPIC).then(() => undefined);
+function clearOwnFigures({ activities, processes, status, summaries, threads }: Clearing, table: string): void {
+  if (table === 'global_status') status.flush(processes.size + (threads?.sessionsElsewhere ?? 0));
+  if (table === 'events_statements_summary_by_digest') summaries.clear();
+  if (/^events_statements_summary_\w+_by_event_name$/.test(table)) activities.clearStatements();
+  if (table === 'events_statements_history') for (const { history } of processes.all()) history.clear();
+  if (table === 'events_errors_summary_global_by_error') status.errors.clear();
+  if (table.startsWith('table_io_waits_')) status.tables.clear();
+}
+
+/** Resets a table of performance_schema on all threads. */
+export async function clearFigures(server: Clearing, table: string): Promise<void> {
+  clearOwnFigures(server, table);
+  await server.threads?.askAll(CLEAR_TOPIC, table);
 }

@@ -52,6 +52,8 @@ export interface ResourceControlOptions {
   readonly groups: ResourceGroupStore;
   /** This server's address, which identifies it in shared records. */
   readonly address: string;
+  /** The SQL threads of a server divide the quotas as gateways do. */
+  readonly thread?: number | undefined;
   /** Other gateways share the same groups. */
   readonly coordination: { readonly isShared: boolean };
 }
@@ -241,7 +243,8 @@ export class ResourceControl {
     }
     if (Object.keys(units).length === 0) return;
     const own: GatewayDemand = { atSeconds: Math.floor(this.#options.env.clock.nowMs() / 1000), units };
-    const { address } = this.#options;
+    const { thread } = this.#options;
+    const address = this.#options.address + (thread ? `/${thread}` : '');
     const demands = await this.groups.exchangeDemands(address, own);
     const others = [...demands].filter(([gateway]) => gateway !== address);
     const gone = others.filter(([, { atSeconds }]) => atSeconds < own.atSeconds - 4 * DEMAND_EXPIRY_SECONDS);
