@@ -34,6 +34,7 @@ const ABSENT_MODULES = new Map([
 /** Files that need a cluster, a helper process or another server, each with the names that other files import from it. */
 const SERVER_FILES = new Map([
   [join(root, 'sql', 'gateway-deployment.ts'), 'openGateway'],
+  [join(root, 'sql', 'thread-deployment.ts'), 'ThreadDeployment'],
   // Only db.listen(), db.mysql2 and db.import() use the MySQL protocol.
   [join(root, 'sql', 'protocol', 'mysql', 'connection.ts'), 'Connection'],
   [join(root, 'sql', 'protocol', 'mysql', 'transport.ts'), 'Transport'],

@@ -252,3 +252,4 @@ export type {
 } from './statement/source-stream.ts';
 export type { StatementAccess } from './statement/statement-access.ts';
 export { TransferMemory } from './statement/transfer-memory.ts';
+export { ThreadDeployment } from './thread-deployment.ts';

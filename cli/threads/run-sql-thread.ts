@@ -20,7 +20,8 @@ import {
 } from '../../base/index.ts';
 import { ThreadLog } from '../../binlog/index.ts';
 import { type PdClient, ThreadTimestampOracle } from '../../pd/index.ts';
-import { LinkedPeers, SharedLogFile, SharedReplicas, ThreadDeployment } from '../../sql/threads/index.ts';
+import { ThreadDeployment } from '../../sql/index.ts';
+import { LinkedPeers, SharedLogFile, SharedReplicas } from '../../sql/threads/index.ts';
 import { type ClusterView, clusterViewOf } from '../../tikv-lite/index.ts';
 import { ThreadStorage, ThreadStores } from '../../tikv-lite/threads/index.ts';
 import { Assembly } from '../assembly/assembly.ts';

@@ -16,13 +16,8 @@ import {
   YOUNG_GENERATION_BYTES,
 } from '../../base/index.ts';
 import { serveBinlog } from '../../binlog/index.ts';
-import {
-  LinkedPeers,
-  newPeerCounters,
-  ReplicaSharing,
-  serveLogFiles,
-  ThreadDeployment,
-} from '../../sql/threads/index.ts';
+import { ThreadDeployment } from '../../sql/index.ts';
+import { LinkedPeers, newPeerCounters, ReplicaSharing, serveLogFiles } from '../../sql/threads/index.ts';
 import type { StandaloneStore } from '../../tikv-lite/index.ts';
 import { SharedStore, ThreadReads } from '../../tikv-lite/threads/index.ts';
 import type { Assembly } from '../assembly/assembly.ts';

@@ -4,4 +4,3 @@ export { ColumnarUnavailableError } from '../offload/failure.ts';
 export { LinkedPeers, newPeerCounters, type PeerCounters } from './linked-peers.ts';
 export { SharedLogFile, serveLogFiles } from './shared-logs.ts';
 export { ReplicaSharing, SharedReplicas } from './shared-replicas.ts';
-export { ThreadDeployment } from './thread-deployment.ts';

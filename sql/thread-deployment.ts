@@ -1,21 +1,21 @@
 /** The deployment of one SQL thread of a single server. */
 
-import { defined, pause } from '../../base/index.ts';
-import { sqlErrors } from '../../engine/index.ts';
-import { openClusterClock } from '../../tikv-lite/index.ts';
-import type { Deployment, SingleServerOptions } from '../deployment.ts';
-import type { SqlLayer } from '../open-sql.ts';
-import { Catalog } from '../schema/catalog/catalog.ts';
-import { recoverIdCounters } from '../schema/table/resume-ids.ts';
-import { ClusterGatewayGroup } from '../session/cluster/cluster-gateway-group.ts';
-import type { GatewayGroup, LocalGatewayServices } from '../session/cluster/gateway-group.ts';
-import { localGatewayGroup } from '../session/cluster/local-gateway-group.ts';
-import { addressOf } from '../session/dispatch/open-server-context.ts';
-import type { LinkedPeers } from './linked-peers.ts';
-import { sharedSystemTables } from './shared-tables.ts';
-import { SoleThread } from './sole-thread.ts';
-import { type ThreadCoordination, threadCoordination } from './thread-coordination.ts';
-import { threadGlobals } from './thread-globals.ts';
+import { defined, pause } from '../base/index.ts';
+import { sqlErrors } from '../engine/index.ts';
+import { openClusterClock } from '../tikv-lite/index.ts';
+import type { Deployment, SingleServerOptions } from './deployment.ts';
+import type { SqlLayer } from './open-sql.ts';
+import { Catalog } from './schema/catalog/catalog.ts';
+import { recoverIdCounters } from './schema/table/resume-ids.ts';
+import { ClusterGatewayGroup } from './session/cluster/cluster-gateway-group.ts';
+import type { GatewayGroup, LocalGatewayServices } from './session/cluster/gateway-group.ts';
+import { localGatewayGroup } from './session/cluster/local-gateway-group.ts';
+import { addressOf } from './session/dispatch/open-server-context.ts';
+import type { LinkedPeers } from './threads/linked-peers.ts';
+import { sharedSystemTables } from './threads/shared-tables.ts';
+import { SoleThread } from './threads/sole-thread.ts';
+import { type ThreadCoordination, threadCoordination } from './threads/thread-coordination.ts';
+import { threadGlobals } from './threads/thread-globals.ts';
 
 const KILL_TOPIC = 'kill';
 /** The pauses between the attempts to admit threads. From the third on, the admission counts as delayed. */
