@@ -77,6 +77,7 @@ const CORPUS_MODES = {
   cluster: { SHOAL_TEST_STORE: 'cluster' },
   nodes: { SHOAL_TEST_STORE: 'nodes' },
   cached: { SHOAL_TEST_STORE: 'cached' },
+  thread: { SHOAL_TEST_STORE: 'thread' },
   'no-shortcuts': { SHOAL_TEST_STORE: 'leveldb', SHOAL_TEST_SHORTCUTS: 'off' },
   prepared: { SHOAL_TEST_PREPARED: '1' },
   spilling: { SHOAL_TEST_SPILL: '1' },
@@ -89,6 +90,7 @@ const CORPUS_STEPS_IN_CI = {
   cluster: 45,
   nodes: 30,
   cached: 12,
+  thread: 16,
   'no-shortcuts': 8,
   prepared: 4,
   spilling: 4,
@@ -303,8 +305,8 @@ export const SOAK = [
   timed('browser-faults-long', 10, 'test:browser-faults'),
   script('windows', 30, 'test:windows', { alone: true, installs: true }),
   ...external(),
-  ...['cluster', 'cached', 'no-shortcuts', 'spilling', 'helper', 'columns-small', 'columns-spilling'].map((mode) =>
-    corpus(mode, 5),
+  ...['cluster', 'cached', 'thread', 'no-shortcuts', 'spilling', 'helper', 'columns-small', 'columns-spilling'].map(
+    (mode) => corpus(mode, 5),
   ),
   script('sweep', 20, 'test:sweep', INSTALLS),
   timed('fuzz-columns-long', 10, 'fuzz diff --columns', INSTALLS),

@@ -117,6 +117,10 @@ describe('SQL threads', { skip: !canMoveSockets() && 'this Node.js cannot move s
     await eventually(async () => assert.ok((await countDuring('SELECT SUM(v) FROM t WHERE id < 30;', 500)) < 50));
     const messages = await countDuring('BEGIN; UPDATE t SET v = v + 1 WHERE id = 1; COMMIT;', 200);
     assert.ok(messages < 2.4 * 200, `${messages} messages`);
+    await clients[0]!.query('CREATE TABLE upserted (id INT PRIMARY KEY, n INT)');
+    const rows = Array.from({ length: 200 }, (_, id) => `(${id}, 0)`);
+    const upserts = await countDuring(`INSERT INTO upserted VALUES ${rows} ON DUPLICATE KEY UPDATE n = n + 1;`, 20);
+    assert.ok(upserts < 20 * 20, `${upserts} messages for upserts`);
   });
 
   test('ids and row order are those of one server', async () => {

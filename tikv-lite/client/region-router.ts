@@ -9,6 +9,8 @@ import type { ReadOptions } from './storage.ts';
 export interface RegionRouter {
   /** Calls are expected to go over the network, so batching and prefetching pay off. On a node this changes over time. */
   readonly prefersBatches: boolean;
+  /** The store is on another thread. Reads use its memory, but locks need messages. */
+  readonly sharesMemory?: boolean;
   /** Some regions may be in this process and have `shortcuts`. */
   readonly hasShortcuts?: boolean;
   /**
@@ -23,6 +25,10 @@ export interface RegionRouter {
 }
 
 /** Routes to the regions that this process leads. They cover the whole key space, except for brief moments. */
+export function batchesLocks({ prefersBatches, sharesMemory }: RegionRouter): boolean {
+  return prefersBatches || sharesMemory === true;
+}
+
 export class LocalRouter implements RegionRouter {
   readonly prefersBatches = false;
   readonly #host: RegionHost;

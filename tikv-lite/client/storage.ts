@@ -546,8 +546,10 @@ export interface Transaction extends Reader {
    * Releases the keys that were locked last, none of which may have been written. Absent if there are no other transactions.
    */
   unlockLast?(keys: readonly Key[]): ValueOrPromise<void>;
-  /** Absent or undefined in optimistic transactions, and if the data is in this process. */
+  /** Absent or undefined in optimistic transactions, and if the store is on this thread. */
   readonly lockAhead?: LockPrefetcher | undefined;
+  /** Where only locks need requests, readers have no prefetcher. This then returns a reader of committed data instead. */
+  directReaderAt?(ts: Ts): Reader | undefined;
   /** Returns whether the transaction has a pessimistic lock on the key. Absent if there are no other transactions. */
   holdsLock?(key: Key): boolean;
   /** Absent in optimistic transactions, and if there are no other transactions. */

@@ -25,6 +25,7 @@ import { TransactionLocks } from './locks/transaction-locks.ts';
 import { Membuffer } from './membuffer.ts';
 import { writeOrderRecords } from './order-records.ts';
 import { coveringRanges } from './prepared-transactions.ts';
+import { batchesLocks } from './region-router.ts';
 import { SnapshotReader } from './snapshot.ts';
 import {
   type Checkpoint,
@@ -223,8 +224,13 @@ export class ClientTransaction extends UnionReader implements Transaction {
     return this.#locks.openKeyLocks().lockKeys(keys, options);
   }
 
+  directReaderAt(ts: Ts): Reader | undefined {
+    if (this.#context.router.sharesMemory !== true) return undefined;
+    return new SnapshotReader(this.#context, ts, this.#checkInterrupted);
+  }
+
   get lockAhead(): LockPrefetcher | undefined {
-    this.#prefetchesLocks ||= this.#context.router.prefersBatches;
+    this.#prefetchesLocks ||= batchesLocks(this.#context.router);
     return this.#prefetchesLocks && this.mode === 'pessimistic' ? this.#locks.openKeyLocks() : undefined;
   }
 

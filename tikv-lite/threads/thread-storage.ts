@@ -44,16 +44,16 @@ export class ThreadStorage extends ClientStorage {
   constructor(options: ThreadStorageOptions) {
     const { link, pd, stores, clock, timers, random, neededAfter } = options;
     const regions = new RegionCache(options);
-    const unbatched: RegionRouter = {
+    const router: RegionRouter = {
       prefersBatches: false,
       hasShortcuts: true,
+      sharesMemory: true,
       locate: (key) => regions.locate(key),
       onRequestFailed: (region, error) => regions.onRequestFailed(region, error),
     };
     super({
-      router: regions,
+      router,
       intentAttacher: new IntentAttacher(regions, stores),
-      localReadRouter: () => unbatched,
       traits: shoalTraits({ kind: 'cluster' }),
       oracle: pd,
       clock,

@@ -22,7 +22,7 @@ export const UNBATCHED_ROWS_AFTER_FAILURE = 16;
 
 /** Triggers may do anything between two rows, so nothing can be predicted for a table that has them. */
 export function mayLockAhead({ transaction, locks }: WriteSession, changer: RowChanger): boolean {
-  if (transaction.lockAhead === undefined || locks.first.reader.prefetcher === undefined) return false;
+  if (transaction.lockAhead === undefined || !locks.readsAhead) return false;
   return !changer.hasTriggers && !isTemporaryTable(changer.table);
 }
 

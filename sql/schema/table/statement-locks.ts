@@ -164,13 +164,21 @@ export class StatementLocks {
     });
   }
 
+  /** Whether `readAhead` returns values. */
+  get readsAhead(): boolean {
+    const { ts, reader } = this.first;
+    return (reader.prefetcher ?? this.transaction.directReaderAt?.(ts)) !== undefined;
+  }
+
   /**
    * Reads the committed values of keys at `forUpdateTs`, for `lockAhead` and `shareLockAhead`. Returns undefined if they are
    * too large to be held together.
    */
   async readAhead(keys: readonly Key[]): Promise<ReadonlyMap<Key, Uint8Array> | undefined> {
     try {
-      return await this.first.reader.prefetcher?.prefetchKeys(keys, MAX_PREFETCH_BYTES);
+      const { ts, reader } = this.first;
+      return await (reader.prefetcher?.prefetchKeys(keys, MAX_PREFETCH_BYTES) ??
+        this.transaction.directReaderAt?.(ts)?.batchGet(keys, MAX_PREFETCH_BYTES));
     } catch (error) {
       if (error instanceof BatchTooLargeError) return undefined;
       throw error;

@@ -1,13 +1,25 @@
 /**
  * The stores that the SQL cases run on. `SHOAL_TEST_STORE` chooses one: `memory` (the default), `leveldb`, `cached`,
- * `cluster` or `nodes`. With `TEST_TIKV_DIR`, the default is a cluster of TiKV. `SHOAL_TEST_SHORTCUTS=off` turns off
+ * `thread`, `cluster` or `nodes`. With `TEST_TIKV_DIR`, the default is a cluster of TiKV. `SHOAL_TEST_SHORTCUTS=off` turns off
  * their caches and shortcuts.
  */
 
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { createLogger, keyOf, MIN_KEY, pause, ResourceStack, realEnv, type TableId } from '../../../base/index.ts';
+import { MessageChannel } from 'node:worker_threads';
+import {
+  createLogger,
+  keyOf,
+  MIN_KEY,
+  NO_TS,
+  pause,
+  ResourceStack,
+  realEnv,
+  type TableId,
+  type ThreadLink,
+} from '../../../base/index.ts';
+import { openLink } from '../../../cli/threads/thread-protocol.ts';
 import { recordPrefix } from '../../../engine/index.ts';
 import { GrpcPdClient } from '../../../pd/rpc/index.ts';
 import {
@@ -20,6 +32,7 @@ import {
   waitUntilStorageReady,
 } from '../../../tikv-lite/index.ts';
 import { GrpcStoreClient } from '../../../tikv-lite/server/index.ts';
+import { SharedStore, ThreadStorage, ThreadStores } from '../../../tikv-lite/threads/index.ts';
 import { startCluster } from '../../support/cluster-process.ts';
 import { pauseSchedulers, placeLeaders } from '../../support/leader-placement.ts';
 import { isOnTikv } from '../../support/tikv.ts';
@@ -51,6 +64,33 @@ async function openLevelDb(opened: ResourceStack, cacheBytes: number): Promise<S
   const options = { directory, pdDirectory: join(directory, 'pd'), address: '127.0.0.1:0', cacheBytes, shortcuts };
   const { node, pd } = opened.add(await openStandaloneStore(realEnv, options), (it) => it.close());
   return opened.add(await openStorage({ host: node.host, oracle: pd, clock, timers }), (it) => it.close());
+}
+
+/** The storage of a SQL thread, with its store at the other end of a link on this thread. */
+async function openThreadStorage(opened: ResourceStack): Promise<Storage> {
+  const directory = opened.add(await mkdtemp(join(tmpdir(), 'shoal-cases-')), (it) => rm(it, { recursive: true }));
+  const options = { directory, pdDirectory: join(directory, 'pd'), address: '127.0.0.1:0', writeBufferBytes: 1 << 20 };
+  const { node, pd } = opened.add(await openStandaloneStore(realEnv, options), (it) => it.close());
+  await node.host.untilServing();
+  const { port1, port2 } = new MessageChannel();
+  opened.add(port1, (it) => it.close());
+  const [ofStore, link] = [port1, port2].map((port) =>
+    openLink(
+      {
+        send: (message, moved) => port.postMessage(message, moved as ArrayBuffer[]),
+        onMessage: (listener) => void port.on('message', listener),
+        close: () => port.close(),
+        onClose: () => undefined,
+      },
+      timers,
+    ),
+  ) as [ThreadLink, ThreadLink];
+  const store = opened.add(new SharedStore(node, timers, 8 << 20));
+  opened.add(store.serve(ofStore), (ended) => ended());
+  const stores = opened.add(new ThreadStores({ ...realEnv, link, memory: store.memory, cacheBytes: 1 << 20 }));
+  return opened.add(
+    new ThreadStorage({ ...realEnv, link, pd, stores, safePoint: NO_TS, neededAfter: () => undefined }),
+  );
 }
 
 async function untilReplicated(cluster: ClusterView): Promise<void> {
@@ -105,8 +145,9 @@ async function openCluster(kind: 'cluster' | 'nodes'): Promise<CaseStores> {
 
 export async function openCaseStores(kind: string): Promise<CaseStores> {
   if (kind === 'cluster' || kind === 'nodes') return openCluster(kind);
+  if (kind === 'thread') return { isShared: false, empty: openThreadStorage, close: async () => undefined };
   if (kind !== 'memory' && kind !== 'leveldb' && kind !== 'cached')
-    throw new Error(`SHOAL_TEST_STORE is memory, leveldb, cached, cluster or nodes: ${kind}`);
+    throw new Error(`SHOAL_TEST_STORE is memory, leveldb, cached, thread, cluster or nodes: ${kind}`);
   const empty = (opened: ResourceStack): Promise<Storage> =>
     kind === 'memory' ? openTestStorage({ shortcuts }) : openLevelDb(opened, kind === 'cached' ? 8 << 20 : 0);
   return { isShared: false, empty, close: async () => undefined };

@@ -22,6 +22,7 @@ import { isRetryable, keyFailure, keyOf, regionFailure, requestMayHaveExecuted }
 import { ageMsOf, type HeartBeatSender, type TransactionStart } from '../heart-beats.ts';
 import type { Membuffer } from '../membuffer.ts';
 import { forEachRegion } from '../region-groups.ts';
+import { batchesLocks } from '../region-router.ts';
 import {
   type LockOptions,
   type LockPrefetcher,
@@ -174,7 +175,7 @@ export class KeyLocks implements LockPrefetcher {
     this.advanceForUpdateTs(options.forUpdateTs);
     if (this.#transaction.mode === 'optimistic') return this.#lockOptimistically(locking);
     if (this.#isCoveredByRangeLock(keys, options)) return { locked: keys, values: NO_VALUES };
-    const maxUnbatched = keys.length > 1 && this.#context.router.prefersBatches ? 1 : MAX_UNBATCHED_LOCK_KEYS;
+    const maxUnbatched = keys.length > 1 && batchesLocks(this.#context.router) ? 1 : MAX_UNBATCHED_LOCK_KEYS;
     const done =
       keys.length > maxUnbatched && mayLockInBatch(options)
         ? this.#lockInBatches(locking)
@@ -214,7 +215,7 @@ export class KeyLocks implements LockPrefetcher {
             if (!isRetryable(error)) throw regionFailure(error);
             return key;
           });
-          if (!this.#context.router.prefersBatches) await this.#transaction.yieldPoint();
+          if (!batchesLocks(this.#context.router)) await this.#transaction.yieldPoint();
           if (met === undefined) i += run.length;
           else obstacle = met;
           continue;
