@@ -28,11 +28,12 @@ export class DdlTextEditor {
   /** Throws the same errors as `parse`. */
   constructor(text: string, mode: ParserMode, { keepsExtensions = false } = {}) {
     this.#tokens = tokenize(sourceOf(text), 0, mode);
-    this.#omittedTokens = new Uint8Array(this.#tokens.symbols.length);
     const parser = new StatementParser(this.#tokens, mode, undefined);
     const clauses: Clause[] = [];
     parser.recordClauses(clauses);
     this.statement = parser.wholeStatement();
+    // The parser extends the tokens when a stored program continues after a semicolon.
+    this.#omittedTokens = new Uint8Array(this.#tokens.symbols.length);
     this.#clauses = groupBy(clauses, ({ key }) => key);
     const { source, starts, ends } = this.#tokens;
     const first = this.#find('extension').find(({ from }) => !isInTidbComment(source, starts[from] ?? 0));
