@@ -35,6 +35,11 @@ function idAt(key: Key, start: number): number {
   return id;
 }
 
+/** The user key starts at `from`. */
+export function isIndexKeyAt(key: Key, from: number): boolean {
+  return key.length - from >= INDEX_VALUES_START && key.charCodeAt(from + HANDLE_START - 1) === INDEX_INFIX_LAST_BYTE;
+}
+
 export class TableTraffic {
   /** By table id. A table has few indexes, so they are searched. */
   #counters = new Map<number, TableCounter[]>();
@@ -83,8 +88,7 @@ export class TableTraffic {
   #counterOf(key: Key, from: number): TableCounter {
     const length = key.length - from;
     if (key.charCodeAt(from) !== TABLE_KEY_FIRST_BYTE || length <= ID_BYTES) return this.#counter(METADATA_TABLE_ID, 0);
-    const isIndex = length >= INDEX_VALUES_START && key.charCodeAt(from + HANDLE_START - 1) === INDEX_INFIX_LAST_BYTE;
-    return this.#counter(idAt(key, from + 1), isIndex ? idAt(key, from + HANDLE_START) : 0);
+    return this.#counter(idAt(key, from + 1), isIndexKeyAt(key, from) ? idAt(key, from + HANDLE_START) : 0);
   }
 
   #counter(tableId: number, indexId: number): TableCounter {

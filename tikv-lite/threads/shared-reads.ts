@@ -12,7 +12,7 @@ import { LockTable } from '../txn/lock-table.ts';
 import type { SharedEngine } from './shared-engine.ts';
 
 /** The store has all regions, so their bounds do not matter. */
-const WHOLE_STORE = { regionRange: { start: MIN_KEY }, epoch: { version: 0 } } as RegionKv;
+const WHOLE_STORE = { regionRange: { start: MIN_KEY }, epoch: { version: 0 } };
 
 export class SharedReads extends LeaderReads {
   readonly #engine: SharedEngine;
@@ -20,9 +20,10 @@ export class SharedReads extends LeaderReads {
   /** A timestamp that the shared one is known to have reached. */
   #reachedTs: bigint = NO_TS;
 
-  constructor(engine: SharedEngine, sharedMaxTs: BigUint64Array, timers: Timers) {
+  constructor(engine: SharedEngine, sharedMaxTs: BigUint64Array, timers: Timers, noteRead?: RegionKv['noteRead']) {
     const read = (): SharedEngine => engine;
-    super({ kv: WHOLE_STORE, maxTs: new MaxTs(), locks: new LockTable(), latches: new Latches(), timers, read });
+    const kv = { ...WHOLE_STORE, noteRead } as RegionKv;
+    super({ kv, maxTs: new MaxTs(), locks: new LockTable(), latches: new Latches(), timers, read });
     this.#engine = engine;
     this.#sharedMaxTs = sharedMaxTs;
   }

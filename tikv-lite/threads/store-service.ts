@@ -18,6 +18,7 @@ import { TxnOwner, TxnOwners } from '../server/txn-owners.ts';
 import type { RegionArguments, RegionMethod, RequestContext } from '../txn/kv-service.ts';
 import { ignoreRegionError } from '../txn/region-checks.ts';
 import type { ViewReader } from './published-view.ts';
+import type { ReadSum } from './read-load.ts';
 import { ReadPublisher, type ViewSubscription } from './read-publisher.ts';
 import type { LogMemory } from './write-log.ts';
 
@@ -29,6 +30,7 @@ export interface ThreadStoreService {
   /** Asks for views. */
   subscribe(): void;
   release(viewNumber: number): void;
+  noteReads(sums: readonly ReadSum[]): void;
   /** Returns the stored row count. `counted` is the result of a scan, which the store keeps if it has none. */
   countRecords(table: TableId, at: ReadTs, counted: number | undefined): number | undefined;
 }
@@ -81,6 +83,9 @@ export class SharedStore {
         views = this.#publisher.subscribe(link.remote<ViewReader>(READER_SERVICE));
       },
       release: (viewNumber) => views?.release(viewNumber),
+      noteReads: (sums) => {
+        for (const { from, keys, bytes } of sums) this.#node.store.regionOf(from)?.noteRead?.(from, keys, bytes);
+      },
       countRecords: (table, at, counted) => this.#countRecords(table, at, counted),
     });
     return () => {

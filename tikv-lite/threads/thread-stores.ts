@@ -24,6 +24,7 @@ import type { RegionArguments, RegionMethod, RegionReply, RequestContext, StoreC
 import type { RecordCount, RegionFastPaths } from '../txn/region-service.ts';
 import { scanRanges } from '../txn/scan-ranges.ts';
 import type { ViewReader } from './published-view.ts';
+import { ReadLoad } from './read-load.ts';
 import { SharedEngine } from './shared-engine.ts';
 import { SharedReads } from './shared-reads.ts';
 import { READER_SERVICE, STORE_SERVICE, type ThreadStoreService } from './store-service.ts';
@@ -48,6 +49,7 @@ export class ThreadStores implements StoreClient, RegionFastPaths {
   readonly calls = { local: 0, remote: 0 };
   readonly #engine: SharedEngine;
   readonly #reads: SharedReads;
+  readonly #load: ReadLoad;
   readonly #remote: Remote<ThreadStoreService>;
   readonly #notified: Notified<ThreadStoreService>;
 
@@ -57,7 +59,8 @@ export class ThreadStores implements StoreClient, RegionFastPaths {
     this.#remote = link.remote<ThreadStoreService>(STORE_SERVICE);
     this.#notified = link.notified<ThreadStoreService>(STORE_SERVICE);
     this.#engine = new SharedEngine({ ...options, log, release: this.#notified.release });
-    this.#reads = new SharedReads(this.#engine, log.maxTs, timers);
+    this.#load = new ReadLoad(timers, this.#notified.noteReads);
+    this.#reads = new SharedReads(this.#engine, log.maxTs, timers, this.#load.note);
     link.serve<ViewReader>(READER_SERVICE, this.#engine);
     this.#notified.subscribe();
   }
@@ -128,6 +131,7 @@ export class ThreadStores implements StoreClient, RegionFastPaths {
   }
 
   close(): Promise<void> {
+    this.#load.flush();
     return this.#engine.close();
   }
 
