@@ -29,7 +29,7 @@ export function sqlThreadsOf(
   const onOneThread = (reason: string): ReturnType<typeof sqlThreadsOf> => ({
     [isAutomatic ? 'notes' : 'warnings']: [`SQL runs on one thread, because ${reason}`],
   });
-  if (!canMoveSockets()) return onOneThread('more need Node.js 24.24, 26 or later');
+  if (!canMoveSockets()) return onOneThread('more need Node.js 24.24, 26 or later, on another system than Windows');
   if (server['hold-upgrade']) return onOneThread('--hold-upgrade is set');
   const hasDedicatedStore = cores >= CORES_FOR_DEDICATED_STORE;
   return { sqlThreads: { count: hasDedicatedStore ? cores : cores - 1, isAutomatic, hasDedicatedStore } };

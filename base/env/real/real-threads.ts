@@ -42,8 +42,9 @@ export function parentThreadLink(): ParentThreadLink | undefined {
   return parentPort === null ? undefined : { port: wrapMessagePort(parentPort), data: workerData };
 }
 
-/** Whether `ThreadPort.send` can move a TCP socket that has not been read yet, as from Node 24.24 on. */
+/** Whether `ThreadPort.send` can move a TCP socket that has not been read yet, as from Node 24.24 on. On Windows, only some versions can. */
 export function canMoveSockets(): boolean {
+  if (process.platform === 'win32') return false;
   return Object.getOwnPropertySymbols(Socket.prototype).some((key) => key.description === 'messaging_transfer_symbol');
 }
 
