@@ -9,6 +9,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join, sep } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { sampleOf } from '../dist/test/support/sample.js';
 
 const root = join(import.meta.dirname, '..');
 const tests = join(root, 'dist', 'test');
@@ -29,8 +30,8 @@ const wanted = CLASSES.find((each) => process.argv.includes(`--${each}`));
 const isSlow = wanted === 'slow';
 const words = process.argv.slice(2).filter((word) => !word.startsWith('--'));
 const excluded = process.argv.flatMap((word) => /^--except=(.+)/.exec(word)?.[1] ?? []);
-const [, step = 1, first = 0] = /--sample=(\d+):(\d+)/.exec(process.argv.join(' '))?.map(Number) ?? [];
-const files = readdirSync(tests, { recursive: true })
+const sample = /--sample=(\S+)/.exec(process.argv.join(' '))?.[1] ?? '1';
+const matching = readdirSync(tests, { recursive: true })
   // The names are used in import specifiers, so they have slashes on Windows too.
   .map((name) => name.replaceAll(sep, '/'))
   .filter((name) => name.endsWith('.test.js') && !excluded.some((word) => name.includes(word)))
@@ -40,8 +41,8 @@ const files = readdirSync(tests, { recursive: true })
       (words.length > 0 && !ONLY_ON_REQUEST.some((each) => [classOf(name), wanted].includes(each))),
   )
   .filter((name) => words.length === 0 || words.some((word) => `dist/test/${name}`.includes(word)))
-  .sort()
-  .filter((_, at) => at % step === first);
+  .sort();
+const files = sampleOf(matching, sample);
 if (files.length === 0) {
   console.error(`no test file matches ${words.join(' ')}`);
   process.exit(1);
