@@ -26,7 +26,7 @@ import { tableBeforeJob } from '../../schema/catalog/job-rollback.ts';
 import { rejectMergeTable } from '../../schema/catalog/merged-tables.ts';
 import { isSameTable } from '../../schema/catalog/meta-json.ts';
 import { mayHaveHeldDuplicates } from '../../schema/catalog/old-table-formats.ts';
-import { beginTableCopy, claimTableCopies } from '../../schema/catalog/unfinished-changes.ts';
+import { beginTableCopies, claimTableCopies } from '../../schema/catalog/unfinished-changes.ts';
 import { implicitPrimaryKey } from '../../schema/table/promoted-key.ts';
 import type { WrittenTable } from '../../schema/table/row-changer.ts';
 import { type RowValue, tableRules } from '../../schema/table/table-rules.ts';
@@ -381,9 +381,8 @@ async function alterByCopy(
   order: readonly OrderColumn[] | undefined,
 ): Promise<number> {
   const { storage } = context.catalog;
-  const copyIds: number[] = [];
-  const after = await changeSchema(context, (schema) =>
-    shadowTable(before, draft, () => beginTableCopy(schema, before.id, copyIds)),
+  const { placed: after, ids: copyIds } = await changeSchema(context, (schema) =>
+    beginTableCopies(schema, before.id, (nextId) => shadowTable(before, draft, nextId)),
   );
   const evaluation = asInsertEvaluation(context.statement.evaluation);
   let mayBeSwapped = false;

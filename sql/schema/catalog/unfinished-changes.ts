@@ -28,12 +28,23 @@ interface TableCopyJson {
   readonly of: number;
 }
 
-/** Registers a shadow table before its first row is written, and returns its id, which it also appends to `ids`. */
-export function beginTableCopy(schema: SchemaEdit, of: number, ids?: number[]): number {
-  const id = schema.reserveId() as TableId;
-  schema.transaction.put(unfinishedCopyKey(id), encodeRecord<TableCopyJson>({ id, of }));
-  ids?.push(id);
-  return id;
+/**
+ * Registers shadow tables before their first row is written. `place` takes an id for each. The ids are valid only once the
+ * change has committed, because it is rerun if another one takes them first.
+ */
+export function beginTableCopies<Placed>(
+  schema: SchemaEdit,
+  of: number,
+  place: (nextId: () => number) => Placed,
+): { readonly placed: Placed; readonly ids: readonly number[] } {
+  const ids: number[] = [];
+  const placed = place(() => {
+    const id = schema.reserveId() as TableId;
+    schema.transaction.put(unfinishedCopyKey(id), encodeRecord<TableCopyJson>({ id, of }));
+    ids.push(id);
+    return id;
+  });
+  return { placed, ids };
 }
 
 /**
@@ -46,7 +57,7 @@ async function endTableCopies({ transaction }: SchemaEdit, ids: readonly number[
   return ids.filter((id) => records.has(unfinishedCopyKey(id)));
 }
 
-/** Unregisters the shadow tables that a change publishes. `ids` come from `beginTableCopy`. Throws SchemaLeaseError. */
+/** Unregisters the shadow tables that a change publishes. `ids` come from `beginTableCopies`. Throws SchemaLeaseError. */
 export async function claimTableCopies(schema: SchemaEdit, ids: readonly number[]): Promise<void> {
   if ((await endTableCopies(schema, ids)).length < ids.length)
     throw new SchemaLeaseError('schema-changed', 'another gateway has discarded the rows of the new table');
@@ -115,7 +126,7 @@ export class UnfinishedChanges {
   }
 
   /**
-   * Deletes the shadow tables of a change that has failed. `ids` come from `beginTableCopy`. If the commit that swaps them in
+   * Deletes the shadow tables of a change that has failed. `ids` come from `beginTableCopies`. If the commit that swaps them in
    * has begun, it may have succeeded or may still arrive. Deleting their records settles that, because the swap does so too.
    */
   async abandonCopies(ids: readonly number[], { mayBeSwapped }: { readonly mayBeSwapped: boolean }): Promise<void> {

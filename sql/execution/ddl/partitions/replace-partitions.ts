@@ -25,7 +25,7 @@ import { RangesScanner, type Transaction } from '../../../../tikv-lite/index.ts'
 import { pagesOf } from '../../../metadata/range-scans.ts';
 import { NO_JOB, type SchemaEdit, TableIsChanging } from '../../../schema/catalog/catalog.ts';
 import { rethrowMappingJobLost } from '../../../schema/catalog/job-recorder.ts';
-import { beginTableCopy, claimTableCopies } from '../../../schema/catalog/unfinished-changes.ts';
+import { beginTableCopies, claimTableCopies } from '../../../schema/catalog/unfinished-changes.ts';
 import { partitionFunction } from '../../../schema/partition/partition-function.ts';
 import { GlobalIndexEntries } from '../../../schema/table/global-entries.ts';
 import type { WrittenTable } from '../../../schema/table/row-changer.ts';
@@ -155,9 +155,8 @@ async function replaceWithWritersBlocked(context: DdlContext, change: PartitionC
       const partitioning = change.partitioning(() => schema.allocateId());
       return swap(schema, partitioning);
     });
-  const copyIds: number[] = [];
-  const partitioning = await changeSchema(context, (schema) =>
-    change.partitioning(() => beginTableCopy(schema, table.id, copyIds)),
+  const { placed: partitioning, ids: copyIds } = await changeSchema(context, (schema) =>
+    beginTableCopies(schema, table.id, (nextId) => change.partitioning(nextId)),
   );
   // The global indexes are in use, so they must not change before the swap.
   const indexes = table.indexes.map((index): IndexInfo => (isGlobalIndex(index) ? { ...index, state: 'none' } : index));

@@ -26,7 +26,7 @@ import type { Catalog, SchemaEdit } from '../../../schema/catalog/catalog.ts';
 import { allTables } from '../../../schema/catalog/catalog-snapshot.ts';
 import { clearRange, persistedSettingKeyRanges, putSettings } from '../../../schema/catalog/restored-schema.ts';
 import { withTtlDisabled } from '../../../schema/catalog/table-ttl.ts';
-import { beginTableCopy, claimTableCopies } from '../../../schema/catalog/unfinished-changes.ts';
+import { beginTableCopies, claimTableCopies } from '../../../schema/catalog/unfinished-changes.ts';
 import { definitionRanges } from '../../../schema/catalog/unlogged-definitions.ts';
 import { withNewPhysicalIds } from '../../../schema/partition/new-ranges.ts';
 import { accountRecordRanges } from '../../../schema/privilege/account-records.ts';
@@ -70,11 +70,11 @@ export async function restoreCluster(catalog: Catalog, metadata: readonly KvPair
   const backup = new BackedUpSchema(metadata);
   const originals = inIdOrder(allTables(backup.databases));
   return catalog.unfinished.withNewCopies({ timeoutMs: OWNER_LOCK_WAIT_MS }, async (owner) => {
-    const { tables, ids } = await catalog.changeSchema((schema) => {
-      const ids: number[] = [];
-      const nextId = (): number => beginTableCopy(schema, owner, ids);
-      return { tables: originals.map((from) => ({ from, to: withNewPhysicalIds(from, nextId(), nextId) })), ids };
-    });
+    const { placed: tables, ids } = await catalog.changeSchema((schema) =>
+      beginTableCopies(schema, owner, (nextId) =>
+        originals.map((from) => ({ from, to: withNewPhysicalIds(from, nextId(), nextId) })),
+      ),
+    );
     await copyRestoredRows(catalog, tables, copy);
     return catalog.changeSchema(async (schema) => {
       if (schema.snapshot.databases.size > 0) return false;

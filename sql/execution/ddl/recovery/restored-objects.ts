@@ -12,7 +12,7 @@ import type { SchemaEdit } from '../../../schema/catalog/catalog.ts';
 import type { CatalogSnapshot } from '../../../schema/catalog/catalog-snapshot.ts';
 import { JobRecorder } from '../../../schema/catalog/job-recorder.ts';
 import { readPolicies } from '../../../schema/catalog/policy-store.ts';
-import { beginTableCopy, claimTableCopies } from '../../../schema/catalog/unfinished-changes.ts';
+import { beginTableCopies, claimTableCopies } from '../../../schema/catalog/unfinished-changes.ts';
 import { withNewPhysicalIds } from '../../../schema/partition/new-ranges.ts';
 import type { BackupContents, ObjectName } from '../../../statement/backups.ts';
 import type { ProgramInfo } from '../../../statement/program-info.ts';
@@ -121,10 +121,7 @@ export class ObjectRestore {
       });
     const { timeoutMs, checkInterrupted } = lockWaitOf(this.#context.statement);
     await catalog.unfinished.withNewCopies({ timeoutMs, checkInterrupted }, async (owner) => {
-      const { items, ids } = await catalog.changeSchema((schema) => {
-        const ids: number[] = [];
-        return { items: place(() => beginTableCopy(schema, owner, ids)), ids };
-      });
+      const { placed: items, ids } = await catalog.changeSchema((schema) => beginTableCopies(schema, owner, place));
       const tables = items.flatMap(({ contents, selection, copies }) =>
         selection.tables.map((from, at) => ({ contents, from, to: copies[at] as TableInfo })),
       );
