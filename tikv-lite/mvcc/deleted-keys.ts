@@ -105,22 +105,28 @@ function scanAndCache(
 
 /** Returns the runs of tombstones that are worth caching. Of a page without tombstones, it examines only a sample. */
 function tombstoneRuns(records: readonly KvPair[], at: ReadTs, reverse: boolean): SkippedTombstones[] {
+  // Such a page may be the gap that writes have left between two cached ranges.
+  if (records.length > 0 && records.length < MIN_TOMBSTONES_PER_RANGE)
+    return records.every((record) => isDeleted(record, at)) ? [tombstoneRun(records, 0, records.length, reverse)] : [];
   const runs: SkippedTombstones[] = [];
   for (let to = MIN_TOMBSTONES_PER_RANGE - 1; to < records.length; to += MIN_TOMBSTONES_PER_RANGE) {
     if (!isDeleted(records[to]!, at)) continue;
     let from = to;
     while (from > 0 && isDeleted(records[from - 1]!, at)) from--;
     while (to < records.length && isDeleted(records[to]!, at)) to++;
-    if (to - from < MIN_TOMBSTONES_PER_RANGE) continue;
-    const boundAfter = ({ key }: KvPair): Key => (reverse ? key : nextKey(key));
-    runs.push({
-      from: from === 0 ? undefined : boundAfter(records[from - 1]!),
-      edge: boundAfter(records[to - 1]!),
-      since: records.slice(from, to).reduce((ts, { value }) => maxOfTs(ts, commitTsOf(value)), NO_TS),
-      pairs: to - from,
-    });
+    if (to - from >= MIN_TOMBSTONES_PER_RANGE) runs.push(tombstoneRun(records, from, to, reverse));
   }
   return runs;
+}
+
+function tombstoneRun(records: readonly KvPair[], from: number, to: number, reverse: boolean): SkippedTombstones {
+  const boundAfter = ({ key }: KvPair): Key => (reverse ? key : nextKey(key));
+  return {
+    from: from === 0 ? undefined : boundAfter(records[from - 1]!),
+    edge: boundAfter(records[to - 1]!),
+    since: records.slice(from, to).reduce((ts, { value }) => maxOfTs(ts, commitTsOf(value)), NO_TS),
+    pairs: to - from,
+  };
 }
 
 /** Like `skipCachedTombstones`, but scans over the tombstones. Returns undefined if nothing is left. */

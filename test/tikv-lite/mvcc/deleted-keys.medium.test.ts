@@ -112,6 +112,27 @@ test('counting a repeatedly emptied table does not rescan its old tombstones', a
   }
 });
 
+for (const reverse of [false, true]) {
+  test(`rows that were reinserted and deleted again cost later ${reverse ? 'reverse ' : ''}scans nothing`, async () => {
+    for (const rows of [4000, 16_000]) {
+      const table = new Table();
+      const scan = async (): Promise<void> =>
+        assert.deepEqual((await table.first(256, reverse)).sort(), [name(0), name(rows)]);
+      table.writeAll(0, rows + 1, 'put');
+      table.writeAll(1, rows, 'delete');
+      for (let row = 150; row < rows - 150; row += 150) {
+        await scan();
+        table.write(row, 'put');
+        table.write(row, 'delete');
+      }
+      await scan();
+      table.looked = 0;
+      await scan();
+      assert.ok(table.looked <= 10, `${table.looked} records for ${rows} rows`);
+    }
+  });
+}
+
 test('a row reinserted among tombstones is found, even if it was written during a scan over them', async () => {
   const table = new Table();
   table.writeAll(0, 1000, 'put');
