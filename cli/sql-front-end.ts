@@ -23,7 +23,7 @@ import {
 } from '../base/index.ts';
 import type { RpcSecurity } from '../base/rpc/index.ts';
 import { SessionDecoder, SourceDecoder } from '../binlog/index.ts';
-import { gatewayReportProviders, type ReportProviders } from '../dashboard/index.ts';
+import { gatewayReportProviders, type ReportProviders, threadReportProviders } from '../dashboard/index.ts';
 import { SqlError } from '../engine/index.ts';
 import {
   type BinaryLog,
@@ -239,7 +239,7 @@ async function openConfiguredSqlLayer(
   if (offload !== undefined) memoryBudget.trackProcessUsage('helpers', () => offload.helpers.processIds);
   options.onNewServerUuid?.((uuid) => layer.context.globals.set(requireVariable('server_uuid'), uuid));
   backups.attachSqlLayer(layer);
-  sqlTopics = gatewayReportProviders(layer);
+  sqlTopics = options.threads?.isFirst === false ? threadReportProviders(layer) : gatewayReportProviders(layer);
   ({ migrator } = layer);
   const close = async (): Promise<void> => {
     await backups.close();

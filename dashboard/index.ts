@@ -1,6 +1,6 @@
 /** What every process needs to report to a dashboard. The routes are in `server/index.ts`, which is loaded lazily. */
 
-export { gatewayReportProviders, type ReportProviders } from './reports/gateway-topics.ts';
+export { gatewayReportProviders, type ReportProviders, threadReportProviders } from './reports/gateway-topics.ts';
 export { HeatHistory } from './reports/heat-history.ts';
 export { LastKnownValue, type RefreshResult } from './reports/last-known.ts';
 export { memberProblems } from './reports/member-problems.ts';

@@ -53,10 +53,17 @@ function binlogReadersReport(sql: SqlLayer): Promise<BinlogReadersReport> {
   );
 }
 
-export function gatewayReportProviders(sql: SqlLayer): ReportProviders {
+/** Each SQL thread has its own summaries of statements. */
+export function threadReportProviders(sql: SqlLayer): ReportProviders {
   return {
     'digest-ranks': (_, filter) => digestRanks(sql, filter as string),
     'digest-details': (_, wanted) => digestDetails(sql, wanted as Parameters<typeof digestDetails>[1]),
+  };
+}
+
+export function gatewayReportProviders(sql: SqlLayer): ReportProviders {
+  return {
+    ...threadReportProviders(sql),
     'slow-queries': (_, filter) => slowQueriesReport(sql, filter as string),
     jobs: () => jobs(sql),
     readers: () => binlogReadersReport(sql),

@@ -9,6 +9,7 @@ import { type Connection, createConnection, type RowDataPacket } from 'mysql2/pr
 import { canMoveSockets } from '../../base/index.ts';
 import { type ServerProcess, startServer } from '../support/server-process.ts';
 import { eventually } from '../upgrade/followers.ts';
+import { DashboardClient } from './dashboard/dashboard-client.ts';
 import { columnOf } from './local-nodes/local-server.ts';
 import { threadConnections } from './thread-connections.ts';
 
@@ -230,6 +231,13 @@ describe('SQL threads', { skip: !canMoveSockets() && 'this Node.js cannot move s
     await assert.rejects(connect(), { errno: 1040 });
     await administrator.query('SET GLOBAL max_connections = DEFAULT');
     await administrator.end();
+  });
+
+  test('the dashboard lists a slow query once', async () => {
+    await clients[0]!.query("SET GLOBAL slow_query_log = ON; SET long_query_time = 0; DO 'slow'");
+    await clients[0]!.query('SET long_query_time = DEFAULT; FLUSH SLOW LOGS');
+    const { queries } = await (await DashboardClient.open(server.statusPort)).view('slow');
+    assert.equal(queries.filter(({ statement }) => statement.text === "DO 'slow'").length, 1);
   });
 
   test('performance_schema and the statements about a connection cover all threads', async () => {
