@@ -23,6 +23,8 @@ const CLEANUP_POLL_MS = 10;
 /** How often throttled groups are examined, which bounds the time that KILL takes to reach their tasks. */
 const THROTTLE_POLL_MS = 50;
 const MAX_SKIPPED_SLICES = 16;
+/** The places of the time of the last request, and of the latest time at which a request began that has been answered. */
+const [LAST_REQUEST, NEWEST_ANSWERED] = [0, 1];
 
 export type LoopTimers = Pick<Timers, 'after' | 'nextTurn'>;
 
@@ -36,9 +38,7 @@ export class Scheduler {
   #urgent: UrgentWork;
   /** Low-priority tasks wait one after the other, so that their delays add up. */
   #lowPriorityQueueTail: Promise<void> = Promise.resolve();
-  #lastRequestMs = Number.NEGATIVE_INFINITY;
-  /** The latest time at which a request began that has been answered. */
-  #newestAnsweredRequestMs = Number.NEGATIVE_INFINITY;
+  #requestTimes: Float64Array = Float64Array.of(Number.NEGATIVE_INFINITY, Number.NEGATIVE_INFINITY);
   #priorityWork = new Set<object>();
   #isDispatchDue = false;
   #throttleTimer: TimerHandle | undefined;
@@ -95,7 +95,7 @@ export class Scheduler {
 
   /** Waits until no client has sent a request for `quietMs`, but for at most about `maxMs`. */
   async waitWhileClientsAreActive(maxMs: number, quietMs = RECENT_REQUEST_WINDOW_MS): Promise<void> {
-    for (let ms = 0; ms < maxMs && this.#clock.monotonicMs() - this.#lastRequestMs < quietMs; ms++) {
+    for (let ms = 0; ms < maxMs && this.#clock.monotonicMs() - this.#requestTimes[LAST_REQUEST]! < quietMs; ms++) {
       await new Promise<void>((resolve) => this.#timers.after(1, resolve));
     }
   }
@@ -148,19 +148,33 @@ export class Scheduler {
 
   // ---- reports from event-driven work -----------------------------------------------------------------------------------
 
+  /**
+   * Makes the threads of a process see the requests of each other's clients. The first passes nothing, and the others pass
+   * its result. A lost update is harmless.
+   */
+  shareRequestTimes(shared?: Float64Array): Float64Array {
+    if (shared !== undefined) this.#requestTimes = shared;
+    else if (!(this.#requestTimes.buffer instanceof SharedArrayBuffer)) {
+      const own = this.#requestTimes;
+      this.#requestTimes = new Float64Array(new SharedArrayBuffer(own.byteLength));
+      this.#requestTimes.set(own);
+    }
+    return this.#requestTimes;
+  }
+
   /** Records that a client has sent a request. */
   noteRequest(): void {
-    this.#lastRequestMs = this.#clock.monotonicMs();
+    this.#requestTimes[LAST_REQUEST] = this.#clock.monotonicMs();
   }
 
   /** Records that the request which a client sent at `beganMs` has been answered. */
   noteAnswer(beganMs: number): void {
-    if (beganMs > this.#newestAnsweredRequestMs) this.#newestAnsweredRequestMs = beganMs;
+    if (beganMs > this.#requestTimes[NEWEST_ANSWERED]!) this.#requestTimes[NEWEST_ANSWERED] = beganMs;
   }
 
   /** Tells work that began at `beganMs` whether shorter requests run beside it: one began later and has been answered. */
   hasOvertaken(beganMs: number): boolean {
-    return this.#newestAnsweredRequestMs > beganMs;
+    return this.#requestTimes[NEWEST_ANSWERED]! > beganMs;
   }
 
   /** Registers short work that a client waits for. The caller must call the returned function once, when the work ends. */

@@ -106,6 +106,7 @@ export async function runSqlThread({ port, data }: ParentThreadLink): Promise<vo
   const withoutInit = { ...description.config, server: { ...description.config.server, init: '' } };
   const { config, memory } = sqlThreadMemorySettings(withoutInit, spec, realEnv.host);
   const env: Env = { ...realEnv, host: memory.host };
+  env.timers.scheduler.shareRequestTimes(spec.requestTimes);
   const opened = new ResourceStack();
   const assembly = new Assembly({ env, config, log, memory }, description, opened);
   const link = openLink(port, env.timers);

@@ -151,6 +151,7 @@ export class ThreadPool {
       writeLog: store.memory,
       timestamps: this.#standalone.shareTimestamps(),
       counters: this.peers.counters,
+      requestTimes: process.env.timers.scheduler.shareRequestTimes(),
     };
   }
 

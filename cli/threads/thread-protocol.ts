@@ -38,6 +38,7 @@ export interface ThreadSpec {
   readonly writeLog: LogMemory;
   readonly timestamps: BigUint64Array;
   readonly counters: PeerCounters;
+  readonly requestTimes: Float64Array;
 }
 
 export interface ThreadFigures {
