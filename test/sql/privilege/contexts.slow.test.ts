@@ -60,7 +60,9 @@ describe('privileges of statements in every context', () => {
       (isSampled ? cases.map(({ kind }) => kind) : STATEMENT_KINDS).filter((kind) => !kindsRun.has(kind)),
       [],
     );
-    for (const { name } of contexts) assert.ok((cellsRun.get(name) ?? 0) > cases.length, name);
+    // Few statements may run in a function, so their share of a sample varies.
+    const least = isSampled ? 0 : cases.length;
+    for (const { name } of contexts) assert.ok((cellsRun.get(name) ?? 0) > least, name);
     assert.deepEqual(server.internalErrors, []);
   });
 });
