@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -15,8 +15,8 @@ const STARTS_ANOTHER_RUN = `
 test('a test run keeps its generated entry files while another run starts and ends in the same checkout', (t) => {
   const root = mkdtempSync(join(tmpdir(), 'shoal-runner-'));
   t.after(() => rmSync(root, { recursive: true }));
-  cpSync(join(import.meta.dirname, '../../..', RUNNER), join(root, RUNNER));
-  mkdirSync(join(root, 'dist/test'), { recursive: true });
+  for (const name of [RUNNER, 'dist/test/support/sample.js'])
+    cpSync(join(import.meta.dirname, '../../..', name), join(root, name));
   const files = {
     'package.json': '{ "type": "module" }',
     'scripts/source-positions.mjs': '',
