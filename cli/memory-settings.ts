@@ -19,7 +19,7 @@ import {
 } from '../base/index.ts';
 import type { PresetName, ProcessDescription, RoleName } from './assembly/description.ts';
 import type { Config } from './config.ts';
-import { MIN_SQL_THREAD_MB, reservedForThreadsMb } from './threads/thread-memory.ts';
+import { MIN_SQL_THREAD_MB, requiredThreadsOf, reservedForThreadsMb } from './threads/thread-memory.ts';
 
 /** The default budget leaves the rest of the memory to the operating system and its page cache. */
 const DEFAULT_MEMORY_FRACTION = 0.8;
@@ -88,7 +88,7 @@ function budgetMbOf({ limits }: Config, host: Host, subject: string, minMb: numb
 /** Plans the memory of one process. Throws ConfigError for an impossible budget, and warns if it may be exceeded. */
 export function memorySettings(description: ProcessDescription, machine: Host, log: Logger): MemorySettings {
   const { preset, config } = description;
-  const sqlThreads = description.sqlThreads?.isAutomatic === false ? description.sqlThreads.count : 0;
+  const sqlThreads = requiredThreadsOf(description);
   const minMb = PRESET_MEMORY[preset].minMb + sqlThreads * MIN_SQL_THREAD_MB;
   const subject =
     preset === 'node' ? 'a node' : `shoal ${preset}${sqlThreads > 0 ? ` --cores ${config.server.cores}` : ''}`;

@@ -32,9 +32,14 @@ function lendableOf({ config: { store } }: ProcessDescription, { parts }: Memory
   };
 }
 
+/** Returns the number of threads that `--cores` requires. */
+export function requiredThreadsOf({ sqlThreads }: ProcessDescription): number {
+  return sqlThreads?.isAutomatic === false ? sqlThreads.count : 0;
+}
+
 /** Returns what the budget must set aside for the threads of `--cores`, if the caches of `plan` are too small for them. */
 export function reservedForThreadsMb(description: ProcessDescription, plan: MemoryPlan): number {
-  const neededMb = description.sqlThreads?.isAutomatic === false ? description.sqlThreads.count * MIN_SQL_THREAD_MB : 0;
+  const neededMb = requiredThreadsOf(description) * MIN_SQL_THREAD_MB;
   const { rangeCacheMb, blockCacheMb } = lendableOf(description, plan);
   return neededMb > rangeCacheMb + blockCacheMb ? neededMb : 0;
 }

@@ -10,7 +10,13 @@ import {
 } from '../../base/index.ts';
 import type { CounterMove, CounterState } from '../../pd/index.ts';
 import type { Transaction } from '../../tikv-lite/index.ts';
-import { type Counter, type CounterService, type Counters, overwriteCounter } from '../coordination/ids/counters.ts';
+import {
+  type Counter,
+  type CounterService,
+  type Counters,
+  ONE_ID,
+  overwriteCounter,
+} from '../coordination/ids/counters.ts';
 
 import { readCounter } from '../coordination/ids/stored-counter.ts';
 
@@ -77,12 +83,10 @@ export class ThreadCounters implements CounterService {
     const reserved = rowIds.get(writer);
     if (reserved !== undefined && reserved.next <= reserved.last) return reserved.next++;
     const count = reserved === undefined ? 1 : Math.min(ROW_ID_GROWTH_FACTOR * reserved.count, MAX_ROW_IDS_PER_MOVE);
-    return this.move(counter, { previousToken: '', from: 0n, count, increment: 1, offset: 1 }).then(
-      ({ floor, position }) => {
-        rowIds.set(writer, { next: floor + 2n, last: position, count });
-        return floor + 1n;
-      },
-    );
+    return this.move(counter, { ...ONE_ID, count }).then(({ floor, position }) => {
+      rowIds.set(writer, { next: floor + 2n, last: position, count });
+      return floor + 1n;
+    });
   }
 
   position(key: Key): Promise<bigint> {

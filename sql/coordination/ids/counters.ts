@@ -41,7 +41,7 @@ export const MAX_GRANT_SIZE = 1_000_000n;
 const MAX_RECOVERY_MARK_MOVES = 16;
 /** A range is only ever granted to the object that holds it, so all ranges can have the same epoch. */
 const RANGE_EPOCH = 1n;
-const ONE_ID = { previousToken: '', from: 0n, count: 1, increment: 1, offset: 1 };
+export const ONE_ID = { previousToken: '', from: 0n, count: 1, increment: 1, offset: 1 };
 
 export interface Counter {
   readonly key: Key;
