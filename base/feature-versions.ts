@@ -30,6 +30,8 @@ export const FEATURES = {
   'grant-records': 31,
   /** A table copy ingests its rows, and the gateway that takes its job over starts it again in other key ranges. */
   'ingested-copies': 31,
+  /** A node may have further gateways, its SQL threads, which do not report as processes of their own. */
+  'node-threads': 31,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

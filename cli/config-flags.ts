@@ -66,8 +66,6 @@ export const CONFIG_FLAGS: Readonly<Record<ConfigurableCommand, Flags>> = {
     '--binlog <mode>': 'binlog.mode',
     '--shortcuts <mode>': 'store.shortcuts',
     '--cores <count>': 'server.cores',
-    '--stores <count>': 'server.stores',
-    '--gateways <count>': 'server.gateways',
     '--addr <host:port>': 'node.addr',
     '--advertise-addr <host:port>': 'node.advertise-addr',
     '--join <host:port,…>': 'node.join',

@@ -113,16 +113,8 @@ const server = z.strictObject({
     'The data directory. A gateway stores no table data there, only its certificates, logs and temporary files. `shoal ctl` reads the credentials of a member from it.',
   ),
   cores: startKey(
-    integer(0, 20).default(0),
-    'The number of [threads that run SQL](../operate/cores.md). 0 means up to one for each core, as connections arrive. With `addr`, or in a directory that has local nodes, it is the number of those nodes, and 0 keeps it.',
-  ),
-  stores: startKey(
-    integer(0, 20).default(0),
-    'The number of local nodes if they do not share a MySQL port, or 0 to keep the current number.',
-  ),
-  gateways: startKey(
-    integer(0, 10).default(0),
-    'The number of local nodes that have their own MySQL port (0 means one). They listen on consecutive ports from `sql-port`.',
+    integer(0, 256).default(0),
+    'The number of [threads that run SQL](../operate/cores.md). 0 means up to one for each core, as connections arrive.',
   ),
   memory: startKey(
     z.boolean().default(false),

@@ -9,8 +9,7 @@ import { addCertCommands } from './certificates/commands.ts';
 import { type Config, type ConfigurableCommand, configSchema, type ServerCommand } from './config.ts';
 import { flagValues, helpFor, parseCount, parseMegabytes, parsePort, withConfigFlags } from './config-flags.ts';
 import { addCtlCommands } from './ctl/commands.ts';
-import { cancelConversion, newLayout, readLayout } from './data-directory/layout.ts';
-import { resolveTopology } from './local-nodes/topology.ts';
+import { newLayout, readLayout } from './data-directory/layout.ts';
 import { addMigrateCommand } from './migrate/command.ts';
 import type { RecoverFlags } from './node/recover-node.ts';
 import { checkNodeSettings } from './node/settings.ts';
@@ -20,7 +19,6 @@ import type { PlaygroundFlags } from './playground/playground.ts';
 import { type RunOptions, runProcess } from './run-process.ts';
 import { addShellCommand } from './shell/command.ts';
 import { explainStartError } from './start-error.ts';
-import { usesSqlThreads } from './threads/thread-count.ts';
 import { addExportCommand, addImportCommand } from './transfer/commands.ts';
 
 /** The flags that this file reads itself. The others only set configuration keys. */
@@ -29,7 +27,6 @@ type CommonFlags = ChildFlags & RunOptions;
 interface StartFlags extends CommonFlags {
   readonly binlog?: string | undefined;
   readonly memory?: boolean;
-  readonly localNode?: boolean;
 }
 
 function readConfigFile(path: string): { path: string; text: string } {
@@ -73,26 +70,20 @@ function addServerCommand(name: ServerCommand, description: string): Command {
     .addOption(new Option('--end-with-input', 'exit when standard input is closed').hideHelp());
 }
 
-addServerCommand('start', 'run a complete database server, alone or as a node of a cluster')
-  .addOption(new Option('--local-node', 'run as a child process of --cores').hideHelp())
-  .action(async (given: StartFlags) => {
+addServerCommand('start', 'run a complete database server, alone or as a node of a cluster').action(
+  async (given: StartFlags) => {
     const flags = { ...given, binlog: given.binlog ?? (given.memory === true ? 'off' : undefined) };
     await withErrorReport(async () => {
-      if (flags.localNode === true) return (await import('./local-nodes/local-node.ts')).runLocalNode(flags);
       const config = configOf('start', flags);
       checkNodeSettings(config, flags);
       const { 'data-dir': directory, memory } = config.server;
       const layout = memory ? newLayout(directory) : await readLayout(realEnv.disk, directory);
-      const topology = usesSqlThreads(config, layout) ? undefined : resolveTopology(config, layout);
-      if (topology !== undefined) {
-        await (await import('./local-nodes/run-local-nodes.ts')).runLocalNodes(config, layout, topology, flags);
-        // After an interrupted start, a request to PD may still be waiting.
-        process.exit();
-      }
-      if (!memory) await cancelConversion(realEnv.disk, layout);
-      await runProcess(describeProcess('start', config, layout), flags);
+      if (layout.localNodes === undefined) return runProcess(describeProcess('start', config, layout), flags);
+      const { migrateLocalNodes } = await import('./former-local-nodes/migrate.ts');
+      await runProcess(await migrateLocalNodes(config, layout, layout.localNodes, flags), flags);
     });
-  });
+  },
+);
 
 withConfigFlags(program.command('recover'), 'start')
   .summary('recover a stopped node from the loss of a majority, or give it new addresses')

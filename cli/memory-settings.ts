@@ -24,6 +24,8 @@ import { MIN_SQL_THREAD_MB, requiredThreadsOf, reservedForThreadsMb } from './th
 /** The default budget leaves the rest of the memory to the operating system and its page cache. */
 const DEFAULT_MEMORY_FRACTION = 0.8;
 
+export const MIN_STORE_BUDGET_MB = 256;
+
 interface RoleMemory {
   readonly minMb: number;
   /** The role's part of a budget that several processes share. */
@@ -35,7 +37,7 @@ const PRESET_MEMORY: Readonly<Record<PresetName, RoleMemory>> = {
   node: { minMb: MIN_SERVER_BUDGET_MB + 128, weight: 12 },
   start: { minMb: MIN_SERVER_BUDGET_MB, weight: 1 },
   pd: { minMb: 128, weight: 1, maxSharedMb: 512 },
-  store: { minMb: 256, weight: 4 },
+  store: { minMb: MIN_STORE_BUDGET_MB, weight: 4 },
   sql: { minMb: 400, weight: 6 },
   binlog: { minMb: 192, weight: 1, maxSharedMb: 1024 },
   columnar: { minMb: 256, weight: 6 },
@@ -90,8 +92,8 @@ export function memorySettings(description: ProcessDescription, machine: Host, l
   const { preset, config } = description;
   const sqlThreads = requiredThreadsOf(description);
   const minMb = PRESET_MEMORY[preset].minMb + sqlThreads * MIN_SQL_THREAD_MB;
-  const subject =
-    preset === 'node' ? 'a node' : `shoal ${preset}${sqlThreads > 0 ? ` --cores ${config.server.cores}` : ''}`;
+  const flag = sqlThreads > 0 ? ` --cores ${config.server.cores}` : '';
+  const subject = preset === 'node' ? `a node${flag && ` with${flag}`}` : `shoal ${preset}${flag}`;
   const budgetMb = budgetMbOf(config, machine, subject, minMb);
   const needs = needsOf(description);
   const heapLimitMb = Math.floor(machine.heapLimitBytes / MEGABYTE);
@@ -164,25 +166,7 @@ export function withSharedBudget<Process extends { readonly role: PresetName; re
   return processes.map((one, at) => ({ ...one, words: [...one.words, '--memory-budget-mb', String(sizes[at])] }));
 }
 
-/**
- * Returns the budget of each of a server's local nodes, which is at least a node's minimum. With `--cores`, a configured
- * budget below that throws ConfigError. `--stores` needs only the minimum of its stores, and calls `warn`.
- */
-export function localNodeBudgetMb(count: number, config: Config, host: Host, warn: (message: string) => void): number {
-  const subject = `a server of ${count} local nodes`;
-  const minMb = count * PRESET_MEMORY.node.minMb;
-  const budgetMb = budgetMbOf(
-    config,
-    host,
-    subject,
-    config.server.cores > 0 ? minMb : count * PRESET_MEMORY.store.minMb,
-  );
-  if (budgetMb < minMb) warn(`${subject} needs ${minMb} MiB of memory, but its budget is only ${budgetMb} MiB`);
-  return Math.floor(Math.max(budgetMb, minMb) / count);
-}
-
-/** Returns the budget of each of `count` local nodes that run only their stores, which is at least a store's minimum. */
+/** Returns the budget of each of the stores of `count` former local nodes, which is at least a store's minimum. */
 export function localStoreBudgetMb(count: number, config: Config, host: Host): number {
-  const { minMb } = PRESET_MEMORY.store;
-  return Math.max(minMb, Math.floor(budgetMbOf(config, host, 'a store', minMb) / count));
+  return Math.max(MIN_STORE_BUDGET_MB, Math.floor(budgetMbOf(config, host, 'a store', MIN_STORE_BUDGET_MB) / count));
 }

@@ -17,11 +17,9 @@ import {
 import { assemble } from './assembly/assemble.ts';
 import type { ProcessDescription } from './assembly/description.ts';
 import type { RunningProcess } from './assembly/process.ts';
-import type { Config } from './config.ts';
 import { memorySettings } from './memory-settings.ts';
 import { whenNpmIsGone } from './started-by-npm.ts';
-import type { OpenTracer } from './tracing/open-tracer.ts';
-import { traceSettingsOf } from './tracing/trace-settings.ts';
+import { tracerOf } from './tracing/configured-tracer.ts';
 import { exitOnUncaughtError } from './uncaught-errors.ts';
 
 export interface RunOptions {
@@ -29,10 +27,6 @@ export interface RunOptions {
   readonly json?: boolean;
   /** Shut down when standard input closes. Child processes use this to exit when their parent dies. */
   readonly endWithInput?: boolean;
-  /** Shut down when this resolves with a reason. */
-  readonly stopRequested?: Promise<string>;
-  /** Is called in place of the output when the process is ready. */
-  readonly onReady?: (running: RunningProcess) => void;
 }
 
 /** Prints the output of `--json`: one line for each listener or process, and then the line that says it is ready. */
@@ -79,20 +73,6 @@ export function untilStopped(endsWithInput = false): Promise<string> {
   });
 }
 
-/** Returns undefined if no collector is configured. The OpenTelemetry code is then never loaded. */
-async function tracerOf({ trace }: Config, log: Logger): Promise<OpenTracer | undefined> {
-  const settings = traceSettingsOf({
-    config: trace,
-    variables: process.env,
-    // For example, shoal-sql or shoal-store.
-    defaultServiceName: `shoal-${process.argv[2] ?? 'start'}`,
-    warn: (message) => log.warn(message),
-  });
-  if (settings === undefined) return undefined;
-  const { openTracer } = await import('./tracing/open-tracer.ts');
-  return openTracer(settings);
-}
-
 async function untilRemovedFromCluster({ expelled }: RunningProcess, log: Logger): Promise<string> {
   const reason = await expelled;
   log.fatal({ reason }, 'this process was removed from the cluster; shutting down');
@@ -100,9 +80,8 @@ async function untilRemovedFromCluster({ expelled }: RunningProcess, log: Logger
   return reason;
 }
 
-function announce(running: RunningProcess, { json, onReady }: RunOptions): void {
-  if (onReady !== undefined) onReady(running);
-  else if (json) printReady(running.listeners.map(({ role, address }) => ({ role, ...address, pid: process.pid })));
+function announce(running: RunningProcess, { json }: RunOptions): void {
+  if (json) printReady(running.listeners.map(({ role, address }) => ({ role, ...address, pid: process.pid })));
   else process.stdout.write(`${running.greeting}\n`);
 }
 
@@ -116,8 +95,7 @@ export async function runProcess(description: ProcessDescription, options: RunOp
   exitOnUncaughtError(log);
   // Ignore write errors: the reader of standard output may have exited, or its disk may be full.
   process.stdout.on('error', () => undefined);
-  const signaled = untilStopped(options.endWithInput);
-  const stopped = Promise.race([signaled, options.stopRequested ?? signaled]);
+  const stopped = untilStopped(options.endWithInput);
   const tracer = await tracerOf(config, log);
   const env: Env = { ...realEnv, host: memory.host, tracer };
   const pacing = startHeapGrowthTuning(env.host, env.timers, memory);

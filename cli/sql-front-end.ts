@@ -6,7 +6,6 @@
 import { join, resolve } from 'node:path';
 import { BackupService, type GcHold } from '../backup/index.ts';
 import {
-  type Address,
   type Disk,
   keyOf,
   MEGABYTE,
@@ -146,7 +145,7 @@ async function openConfiguredSqlLayer(
   const { env, config, log, memory: memoryBudget } = parts;
   const { storage, cluster, binlog, garbage, members = singleServerMembers } = options;
   const { 'sql-port': port, 'status-port': statusPort } = config.server;
-  const { advertisedHost: host = config.server.host, mysql } = description.listeners;
+  const { advertisedHost: host = config.server.host } = description.listeners;
   const moreTables = status.reports.flatMap(({ tables = [] }) => tables);
   const moreTopics = Object.fromEntries(status.reports.flatMap(({ topics = {} }) => Object.entries(topics)));
   // Other gateways can ask for a report while the layer is still opening.
@@ -154,7 +153,7 @@ async function openConfiguredSqlLayer(
   let migrator: SqlLayer['migrator'] | undefined;
   const own = (): LocalClusterMember => ({
     type: 'tidb',
-    instance: `${host}:${mysql?.advertisedPort ?? port}`,
+    instance: `${host}:${port}`,
     statusAddress: `${host}:${statusPort}`,
     config,
     memory: memoryBudget,
@@ -200,8 +199,6 @@ async function openConfiguredSqlLayer(
     env,
     logger: log,
     advertisedHost: host,
-    advertisedPort: mysql?.advertisedPort,
-    sharesPort: mysql?.isShared,
     holdsUpgrade: config.server['hold-upgrade'],
     members: members(own),
     backups,
@@ -254,14 +251,6 @@ function migrationProgress({ migrator }: SqlLayer): Readonly<Record<string, numb
   return { tablesLeft, rowsCopied, tablesToRepair: tablesToRepair.length };
 }
 
-async function acceptClients(server: MySqlServer, assembly: Assembly): Promise<Address> {
-  const { config } = assembly.process;
-  if (assembly.description.listeners.mysql?.hasOwnPort !== false) return server.listen();
-  assembly.need('receiveConnections')(server);
-  server.watchTimeouts();
-  return { host: config.server.host, port: config.server['sql-port'] };
-}
-
 /** The SQL layer of one thread, with its server of the MySQL protocol. */
 export interface MySqlService {
   readonly sql: SqlLayer;
@@ -278,6 +267,7 @@ export interface FurtherThreads extends Pick<MySqlServerOptions, 'handOver' | 'c
   connectionCounts(): readonly number[];
   /** Returns their values of a metric. */
   metricValues(name: string): readonly MetricValue[];
+  drain(limitMs: number): Promise<void>;
   close(): Promise<void>;
 }
 
@@ -293,7 +283,7 @@ export async function openMySqlService(
   const maxConnections = connectionLimit(sockets.mysql, settings['max-connections'], log);
   const history = opened.add(new MetricHistory(env));
   const keys = options.certificateDisk ?? env.disk;
-  const keyDirectory = description.directories.keys;
+  const keyDirectory = description.directories.data;
   const certificate = await ServerCertificate.open(keys, env.clock, keyDirectory);
   const revocations = new RevocationLists(env.disk, realOutsideFiles, keyDirectory);
   const reloadRevocations = (): Promise<void> =>
@@ -347,7 +337,7 @@ export async function openSqlFrontEnd(
   const service = await openMySqlService(assembly, options, further);
   const { sql, server, certificate, history } = service;
   if (further !== undefined) await opened.add(further).start(service);
-  const sqlAddress = await acceptClients(server, assembly);
+  const sqlAddress = await server.listen();
   opened.add(server);
   let isStopping = false;
   const metrics = new Metrics();
@@ -410,7 +400,7 @@ export async function openSqlFrontEnd(
     ],
     greeting:
       serverGreeting(sqlAddress, status.address, http?.address) +
-      (await rootPasswordHint(env, description.directories.keys)),
+      (await rootPasswordHint(env, description.directories.data)),
     settle: async () => {
       await status.settle();
       await certificate.current();
@@ -421,7 +411,7 @@ export async function openSqlFrontEnd(
       if (!options.isShared) return;
       if (settings['graceful-wait-s'] > 0) await pause(env.timers, settings['graceful-wait-s'] * SECOND_MS);
       const drainMs = settings['drain-s'] * SECOND_MS;
-      await Promise.all([server.drain(drainMs), http?.drain(drainMs)]);
+      await Promise.all([server.drain(drainMs), further?.drain(drainMs), http?.drain(drainMs)]);
     },
   };
 }

@@ -108,6 +108,7 @@ const SLOW_IN_CI = {
   oldDirectories: 'upgrade/stored-',
   firstSteps: 'docs/first-steps.slow',
   sqlThreads: 'cli/sql-threads',
+  nodeThreads: 'cli/node/sql-threads',
   sharedReads: 'tikv-lite/threads/model.slow',
 };
 const MANUAL_EXAMPLES = ['docs/sql-examples.medium', 'docs/data-directory.medium'];
@@ -157,7 +158,7 @@ export const CI = [
   script('fuzz-cache', 1, 'fuzz cache --statements 1000 --seed 1'),
   script('equivalence', 1, 'fuzz equivalence --statements 800 --seed 2'),
   script('chaos', 1, 'test:chaos --rounds 5 --seed 20'),
-  files('threads', 1, [SLOW_IN_CI.sqlThreads]),
+  files('threads', 1.5, [SLOW_IN_CI.sqlThreads, SLOW_IN_CI.nodeThreads]),
   script('chaos-threads', 1, 'test:chaos --rounds 2 --seed 7', FOUR_THREADS),
   {
     name: 'chaos-oldest-node',

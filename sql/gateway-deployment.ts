@@ -12,6 +12,8 @@ import { ClusterGlobals } from './session/cluster/cluster-globals.ts';
 import { addressOf, type SessionLayerOptions } from './session/dispatch/open-server-context.ts';
 
 export interface GatewayOptions extends SessionLayerOptions {
+  /** See `GatewayRecord`. */
+  readonly firstThread?: string | undefined;
   /** Keeps a cluster at its feature version for as long as this gateway runs. */
   readonly holdsUpgrade?: boolean | undefined;
   /** Returns the feature versions of the cluster's binlog nodes. */
@@ -45,7 +47,7 @@ export async function openGateway(options: GatewayOptions): Promise<Deployment> 
     catalog,
     regions: options.cluster,
     upgrade,
-    newGatewayGroup: (local) => new ClusterGatewayGroup(cluster, local, { sharesPort: options.sharesPort }),
+    newGatewayGroup: (local) => new ClusterGatewayGroup(cluster, local, options),
     newSharedGlobals: (local) => new ClusterGlobals({ ...local, cluster }),
     recoverIds: () => undefined,
   };

@@ -31,6 +31,7 @@ export { pagesOf, scanAll, scanLatest } from './metadata/range-scans.ts';
 export { BACKUP_JOB_PREFIX, backupCredentialsKey, copiedRanges } from './metadata/uncopied-ranges.ts';
 export { migrateRecords } from './migrations/migrations.ts';
 export type { MigrationStatus } from './migrations/table-migrator.ts';
+export { openNodeThread } from './node-deployment.ts';
 export { ColumnarUnavailableError, deserializeError, serializeError } from './offload/failure.ts';
 export type { HelperSettings } from './offload/helper-pool.ts';
 export type { FragmentStream } from './offload/parts.ts';

@@ -41,7 +41,7 @@ export interface SqlOptions extends SingleServerOptions, GatewayOptions {
   readonly helpers?: HelperSettings | undefined;
   /** Enables columnar replicas. */
   readonly columnar?: ColumnarSettings | undefined;
-  /** In place of `columnar`, the replicas that another thread manages. */
+  /** The replicas that another thread manages. This layer then has none of its own. */
   readonly sharedReplicas?: OwnReplicas | undefined;
   /** The transport to the cluster's columnar nodes, which hold the replicas if there are any. */
   readonly columnarNodes?: Omit<ColumnarNodesOptions, 'env' | 'catalog' | 'helpers'> | undefined;
@@ -104,12 +104,9 @@ export async function openSql(given: SqlOptions): Promise<SqlLayer> {
   threads?.answer(STATISTICS_TOPIC, statistics.adopt.bind(statistics));
   const tableRows = (tableId: number): number => catalog.statistics.rows(tableId) ?? 0;
   const offload = helpers && new QueryOffloader(env, helpers, tableRows);
+  const managed = options.sharedReplicas === undefined ? options.columnar : undefined;
   const replicas =
-    options.columnar &&
-    new ColumnarReplicas(env, storage, catalog, {
-      temporaryFiles: options.temporaryFiles,
-      ...options.columnar,
-    });
+    managed && new ColumnarReplicas(env, storage, catalog, { temporaryFiles: options.temporaryFiles, ...managed });
   const nodes =
     options.columnar &&
     options.columnarNodes &&

@@ -24,11 +24,13 @@ const [FIRST_PAUSE_MS, DELAYED_PAUSE_MS, MAX_PAUSE_MS] = [5, 20, 200];
 export class ThreadDeployment {
   readonly #peers: LinkedPeers;
   readonly #gatewayId: string;
+  readonly #firstThread: string | undefined;
   readonly #sole: SoleThread;
   #coordination: ThreadCoordination | undefined;
 
-  /** `gatewayId` names the thread in the records of the store. */
-  constructor(peers: LinkedPeers, gatewayId: string) {
+  /** `gatewayId` names the thread in the records of the store, and on a further thread, `firstThread` names the first. */
+  constructor(peers: LinkedPeers, gatewayId: string, firstThread?: string) {
+    this.#firstThread = firstThread;
     this.#peers = peers;
     this.#gatewayId = gatewayId;
     this.#sole = new SoleThread(peers.isFirst);
@@ -36,11 +38,21 @@ export class ThreadDeployment {
 
   readonly open = async (options: SingleServerOptions): Promise<Deployment> => {
     const { storage, featureVersion, logger } = options;
-    const [peers, gatewayId, sole] = [this.#peers, this.#gatewayId, this.#sole];
+    const [peers, gatewayId, firstThread, sole] = [this.#peers, this.#gatewayId, this.#firstThread, this.#sole];
     const clock = await openClusterClock(options.env.clock, undefined);
     const env = { ...options.env, clock };
     const address = addressOf(options);
-    const coordination = threadCoordination({ env, storage, address, featureVersion, gatewayId, peers, sole, logger });
+    const coordination = threadCoordination({
+      env,
+      storage,
+      address,
+      featureVersion,
+      gatewayId,
+      firstThread,
+      peers,
+      sole,
+      logger,
+    });
     this.#coordination = coordination;
     const catalog = await Catalog.open(storage, { clock, timers: env.timers, coordination });
     return {
@@ -66,7 +78,7 @@ export class ThreadDeployment {
     });
     return this.#sole.choose(
       localGatewayGroup(local),
-      new ClusterGatewayGroup(coordination, local, { threads: peers }),
+      new ClusterGatewayGroup(coordination, local, { threads: peers, firstThread: this.#firstThread }),
       {
         newConnectionId: () => peers.newConnectionId(),
         httpPeers: undefined,

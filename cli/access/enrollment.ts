@@ -5,7 +5,7 @@ import { assertNever, ConfigError, type Env, type Logger } from '../../base/inde
 import { parseInitialCluster } from '../../pd/rpc/index.ts';
 import { readStoreIdentity, refuseForeignDirectory } from '../../tikv-lite/index.ts';
 import type { ProcessDescription } from '../assembly/description.ts';
-import { pdStateIn, readLayout } from '../data-directory/layout.ts';
+import { pdStateIn } from '../data-directory/layout.ts';
 import { readRecord } from '../data-directory/node-record.ts';
 import { planStart } from '../node/start-plan.ts';
 import {
@@ -28,7 +28,7 @@ const MANUAL = 'See docs/operate/security.md';
 export type Enrollment =
   | { readonly kind: 'insecure'; readonly unused?: Credentials | undefined }
   | { readonly kind: 'stored'; readonly credentials: Credentials }
-  /** A local node gets them from the first one. */
+  /** A former local node gets them from the first one. */
   | { readonly kind: 'derive'; readonly sponsor: Credentials }
   | { readonly kind: 'join'; readonly addresses: readonly string[]; readonly pass: JoinPass }
   /** With `pass`, it first tries to join. `unused` are credentials from a start that got no further. */
@@ -39,7 +39,8 @@ export type Enrollment =
       readonly unused: Credentials | undefined;
     };
 
-function ownAddressOf({ listeners: { rpc } }: ProcessDescription): string {
+/** Returns the address of the cluster port, or '' if there is none. */
+export function ownAddressOf({ listeners: { rpc } }: ProcessDescription): string {
   return rpc === undefined ? '' : rpc.advertisedAddress || rpc.address;
 }
 
@@ -73,8 +74,7 @@ async function dataIn({ disk }: Env, { directories, peers }: ProcessDescription)
   const pd = await pdStateIn(disk, directories.pd);
   if (pd === 'single-server') return 'own';
   if (peers.kind === 'nodes') {
-    const { kind, topology } = await readLayout(disk, directories.data);
-    if (kind === 'local-nodes' && !topology.isInCluster) return 'own';
+    if (peers.machine?.isInCluster === false) return 'own';
     if ((await readRecord(disk, directories.data))?.clusterId !== undefined) return 'shared';
   }
   return pd === 'member' || (await readStoreIdentity(disk, directories.store)) !== undefined ? 'shared' : 'none';

@@ -71,6 +71,7 @@ export class MemberAccess implements MembershipPolicy {
   /** The host of a member of another cluster that has tried to connect, if there was one. */
   foreignMember: string | undefined;
   readonly #options: MemberAccessOptions;
+  readonly #listListeners = new Set<() => void>();
   #credentials: Credentials;
   #savedList: MemberList;
   #lastSave: Promise<unknown> = Promise.resolve();
@@ -123,9 +124,16 @@ export class MemberAccess implements MembershipPolicy {
     const list = mergeLists(this.#options.env.clock.nowMs(), before, change);
     if (digestOf(list) === digestOf(before)) return false;
     this.#credentials = { ...this.#credentials, list };
+    for (const listener of this.#listListeners) listener();
     if (list.removed.length > before.removed.length) this.security.closeRefusedConnections();
     if (list.removed.includes(this.memberId)) this.#revocation.resolve('its access to the cluster was revoked');
     return true;
+  }
+
+  /** Returns a function that removes the listener. */
+  onListChange(listener: () => void): () => void {
+    this.#listListeners.add(listener);
+    return () => void this.#listListeners.delete(listener);
   }
 
   /** Updates this member's own entry, and returns whether it has changed. */

@@ -44,9 +44,13 @@ function combine(parts: readonly OpenedRole[], opened: ResourceStack): RunningPr
 }
 
 /** Waits for as long as the cluster is unreachable. If a step fails, closes what has been opened and rejects. */
-export async function assemble(description: ProcessDescription, process: ProcessContext): Promise<RunningProcess> {
-  const opened = new ResourceStack();
-  const assembly = new Assembly(process, description, opened);
+export function assemble(description: ProcessDescription, process: ProcessContext): Promise<RunningProcess> {
+  return openRoles(new Assembly(process, description, new ResourceStack()));
+}
+
+/** Like `assemble`, for a caller that uses the services of the roles. */
+export async function openRoles(assembly: Assembly): Promise<RunningProcess> {
+  const { description, opened } = assembly;
   try {
     const roles = await Promise.all(description.roles.map((name) => ROLES[name]()));
     if (description.peers.kind !== 'none') await (await import('./network.ts')).openNetwork(assembly, roles);

@@ -4,7 +4,7 @@ import type { Address } from '../../base/index.ts';
 import type { GrpcServer } from '../../base/rpc/index.ts';
 import type { StoreAdapter } from '../../tikv-lite/index.ts';
 import type { Config, ServerCommand } from '../config.ts';
-import type { Directories } from '../data-directory/layout.ts';
+import type { Directories, LocalNodes } from '../data-directory/layout.ts';
 
 /** `ROLES` in `presets.ts` says what each role does and needs. */
 export type RoleName =
@@ -14,7 +14,7 @@ export type RoleName =
   | 'pd'
   | 'node-pd'
   | 'store'
-  | 'supervisor-link'
+  | 'former-stores'
   | 'binlog'
   | 'node-binlog'
   | 'columnar'
@@ -35,17 +35,9 @@ export interface Listeners {
   readonly status: Address;
   /** The host under which the cluster lists the MySQL and status ports, if it is not the one that they listen on. */
   readonly advertisedHost?: string;
-  /** Set on a local node. Otherwise the SQL layer listens on the ports of the configuration. */
-  readonly mysql?: {
-    /** The supervisor listens on the port, and hands its connections to the local nodes. */
-    readonly isShared: boolean;
-    readonly hasOwnPort: boolean;
-    /** Tells a gateway without a port apart from the others. */
-    readonly advertisedPort: number | undefined;
-  };
 }
 
-/** A node's place among the local nodes of its machine. */
+/** The place of a former local node among those of its directory, while they are migrated or recovered. */
 export interface MachinePeers {
   readonly isFirst: boolean;
   readonly isInCluster: boolean;
@@ -62,18 +54,25 @@ export type Peers =
   /** A node also remembers its peers in its directory. */
   | { readonly kind: 'nodes'; readonly join: readonly string[]; readonly machine?: MachinePeers };
 
+/** The stores of a directory of local nodes, apart from the first. */
+export interface FormerStores {
+  readonly nodes: LocalNodes;
+  readonly stores: readonly ProcessDescription[];
+}
+
 export interface ProcessDescription {
   /** Names the gRPC port in the output, and sets the least memory that the process needs. */
   readonly preset: PresetName;
   /** The roles open in this order, and close in the reverse one. */
   readonly roles: readonly RoleName[];
-  /** On a single server, the SQL threads besides the store's thread. */
+  /** The SQL threads besides the store's thread. */
   readonly sqlThreads?: {
     readonly count: number;
     /** They start when there are many connections, and only as many as the memory budget allows. */
     readonly isAutomatic: boolean;
     readonly hasDedicatedStore: boolean;
   };
+  readonly formerStores?: FormerStores;
   readonly directories: Directories;
   readonly listeners: Listeners;
   readonly peers: Peers;

@@ -37,8 +37,8 @@ export const ROLES: Readonly<Record<RoleName, () => Promise<Role>>> = {
   'node-pd': async () => (await import('../roles/node-pd.ts')).nodePdRole,
   /** A store. Later roles read from it without the network. */
   store: async () => (await import('../roles/store.ts')).storeRole,
-  /** Holds a local node's later roles back until all stores are open, and its store until all gateways have closed. */
-  'supervisor-link': async () => (await import('../roles/supervisor-link.ts')).supervisorLinkRole,
+  /** The further stores of a directory of local nodes, until they are empty. It needs 'node-pd' and 'store'. */
+  'former-stores': async () => (await import('../roles/former-stores.ts')).formerStoresRole,
   /** A binlog node. */
   binlog: async () => (await import('../roles/binlog.ts')).binlogRole,
   /** In place of 'binlog' on a node: runs PD and the binlog while PD lists the node. It needs 'node-pd' and 'store'. */
@@ -51,7 +51,7 @@ export const ROLES: Readonly<Record<RoleName, () => Promise<Role>>> = {
 
 export const PRESETS: Readonly<Record<PresetName, readonly RoleName[]>> = {
   start: ['standalone-store', 'standalone-binlog', 'standalone-sql'],
-  /** `shoal start --addr`. `describeLocalNode` adds 'supervisor-link' for the nodes of `--cores`. */
+  /** `shoal start --addr`. */
   node: ['node-pd', 'store', 'node-binlog', 'gateway'],
   pd: ['pd'],
   store: ['store'],
@@ -79,7 +79,10 @@ function singleServer(given: Config): Placement {
 function node(config: Config, layout: Layout): Placement {
   const { server, store, node } = config;
   const init = joinsAnotherNode(config) ? '' : server.init;
+  const threads = sqlThreadsOf(config, realEnv.host.processors);
+  const ignored = init === server.init ? [] : ['--init is ignored on a node that joins; only the first node runs it'];
   return {
+    ...threads,
     directories: serverDirectories(layout),
     listeners: {
       rpc: { address: node.addr, advertisedAddress: node['advertise-addr'] },
@@ -87,7 +90,7 @@ function node(config: Config, layout: Layout): Placement {
       advertisedHost: gatewayHost(config),
     },
     peers: { kind: 'nodes', join: node.join },
-    warnings: init === server.init ? [] : ['--init is ignored on a node that joins; only the first node runs it'],
+    warnings: [...(threads.warnings ?? []), ...ignored],
     config: { ...config, server: { ...server, labels: { ...store.labels, ...server.labels }, init } },
   };
 }

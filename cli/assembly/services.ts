@@ -1,10 +1,9 @@
 /** What a role can provide for the later roles of its process. */
 
 import type { GcHold } from '../../backup/index.ts';
-import type { Env } from '../../base/index.ts';
+import type { Env, StoreId } from '../../base/index.ts';
 import type { BinlogNode } from '../../binlog/index.ts';
 import type { GrpcPdClient, GrpcPdClientOptions } from '../../pd/rpc/index.ts';
-import type { MySqlServer } from '../../sql/index.ts';
 import type { ChangeFeed, ClusterView, LocalStorage, LockedDirectory, StoreNode } from '../../tikv-lite/index.ts';
 import type { AccessKeeper } from '../access/access-keeper.ts';
 import type { TlsStatus } from '../certificates/exposure.ts';
@@ -12,7 +11,8 @@ import type { ClientOptions } from '../cluster-clients.ts';
 import type { NodeRecord } from '../data-directory/node-record.ts';
 import type { Membership } from '../node/membership.ts';
 import type { ClusterConnection } from '../roles/connect-cluster.ts';
-import type { SqlThreads } from '../threads/sql-threads.ts';
+import type { StandaloneSharing } from '../threads/standalone-sharing.ts';
+import type { ThreadPool } from '../threads/thread-pool.ts';
 import type { RoleServer } from './role-server.ts';
 
 export interface Services {
@@ -26,10 +26,10 @@ export interface Services {
   node: { readonly membership: Membership; readonly claimed: LockedDirectory; readonly record: NodeRecord | undefined };
   /** From 'store'. */
   store: { readonly node: StoreNode; readonly pd: GrpcPdClient };
+  /** From 'former-stores'. `erased` resolves when only the first store is left. */
+  formerStores: { readonly storeIds: readonly StoreId[]; readonly erased: Promise<void> };
   /** From the first role that calls `connectCluster`. */
   cluster: ClusterConnection;
-  /** From 'supervisor-link'. It passes the clients of the supervisor's port to the server. */
-  receiveConnections: (server: MySqlServer) => void;
   /** From 'standalone-store'. `env` has the disk that holds the data, which may be in memory. */
   standaloneStore: {
     readonly env: Env;
@@ -39,7 +39,7 @@ export interface Services {
     readonly featureVersion: number;
     readonly garbage: GcHold;
     /** Present if the server may start SQL threads. */
-    readonly threads: SqlThreads | undefined;
+    readonly threads: ThreadPool<StandaloneSharing> | undefined;
   };
   /** From 'standalone-binlog', unless the binlog is off. */
   standaloneBinlog: BinlogNode;

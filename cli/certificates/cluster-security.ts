@@ -70,7 +70,7 @@ export async function readSecurity(
   });
 }
 
-function failureLogger({ clock }: Env, log: Logger): (failure: TlsFailure) => void {
+export function failureLogger({ clock }: Env, log: Logger): (failure: TlsFailure) => void {
   const logged = new Set<string>();
   let sinceMs = clock.monotonicMs();
   return ({ direction, peer, cause }) => {

@@ -7,7 +7,8 @@
  *   local nodes     the first node, with LOCAL_NODES. If there are more, STORES counts them and store-N/ holds them.
  *   separate role   the files of one role, without a marker
  *
- * Up to release 0.18, local nodes kept the binlog in log/. It stays there.
+ * Only releases up to 0.19 ran local nodes, and a start migrates them (`../former-local-nodes/`). Up to 0.18, they kept the
+ * binlog in log/. It stays there on a node.
  */
 
 import { join } from 'node:path';
@@ -23,30 +24,23 @@ const STATEMENT_LOGS = 'log';
 
 const recordSchema = z.object({
   format: z.literal(FORMAT),
-  /** The last `--stores`. There are more nodes than this if `--gateways` was higher. */
-  stores: z.number().int(),
-  /** All nodes serve the clients of one port. Otherwise, each of `--gateways` has a port. */
-  sharesPort: z.boolean(),
   /** The server has run with `--addr`. */
   isInCluster: z.boolean(),
-  /** Set while the number of nodes changes. Unless the next start asks for more nodes, it removes those beyond these. */
-  keptNodes: z.number().int().positive().optional(),
-  /** PD may be emptying the stores beyond `keptNodes`, or may have removed them. */
-  isDraining: z.boolean().optional(),
-  /** The stores that PD is or was asked to empty while `isDraining` is set. Only their folders may be erased. */
-  drainedStores: z.array(z.number().int()).optional(),
+  /** The stores that PD is or was asked to empty. Only their folders may be erased. */
+  drainedStores: z.array(z.number().int()).default([]),
 });
 
-export interface Topology extends Readonly<Omit<z.infer<typeof recordSchema>, 'format'>> {
+export interface LocalNodes extends Readonly<Omit<z.infer<typeof recordSchema>, 'format'>> {
   /** The number of folders that may hold data. */
-  readonly nodes: number;
+  readonly count: number;
 }
 
 export interface Layout {
   readonly directory: string;
   /** A new directory counts as a single server's, and so does that of a separate role without a PD member. */
   readonly kind: 'single-server' | 'node' | 'local-nodes' | 'separate-role';
-  readonly topology: Topology;
+  /** Present for the kind 'local-nodes'. */
+  readonly localNodes?: LocalNodes;
   readonly hasBinlogInLog: boolean;
 }
 
@@ -62,14 +56,10 @@ export interface Directories {
   readonly columnarNode: string;
   /** The columnar replicas of the SQL layer. Without this folder, they are rebuilt at each start. */
   readonly replicas: string | undefined;
-  /** The certificate and the RSA key for clients. */
-  readonly keys: string;
 }
 
-const ONE_PROCESS: Topology = { nodes: 1, stores: 1, sharesPort: true, isInCluster: false };
-
 export function newLayout(directory: string): Layout {
-  return { directory, kind: 'single-server', topology: ONE_PROCESS, hasBinlogInLog: false };
+  return { directory, kind: 'single-server', hasBinlogInLog: false };
 }
 
 /** Returns the folders of `shoal start`. */
@@ -81,7 +71,6 @@ export function serverDirectories({ directory, hasBinlogInLog }: Layout): Direct
     binlog: hasBinlogInLog ? join(directory, STATEMENT_LOGS) : directory,
     columnarNode: join(directory, 'columnar-node'),
     replicas: join(directory, 'columnar'),
-    keys: directory,
   };
 }
 
@@ -98,11 +87,6 @@ export function separateDirectories(command: Exclude<ServerCommand, 'start'>, di
 /** Returns the layout of one local node's own directory. `index` counts from 0. */
 export function localNodeLayout(server: Layout, index: number): Layout {
   return index === 0 ? server : newLayout(join(server.directory, `store-${index + 1}`));
-}
-
-/** Returns the folder of the keys of a local node that has a MySQL port of its own. */
-export function localGatewayDirectory({ directory }: Layout, index: number): string {
-  return index === 0 ? directory : join(directory, `sql-${index + 1}`);
 }
 
 export async function pdStateIn(disk: Disk, pdDirectory: string): Promise<'none' | 'single-server' | 'member'> {
@@ -124,38 +108,26 @@ async function readNodeCount(disk: Disk, directory: string): Promise<number> {
 }
 
 /** Returns undefined unless the directory belongs to local nodes. */
-async function readTopology(disk: Disk, directory: string, nodes: number): Promise<Topology | undefined> {
+async function readLocalNodes(disk: Disk, directory: string): Promise<LocalNodes | undefined> {
+  const count = await readNodeCount(disk, directory);
   const bytes = await disk.readFile(`${directory}/${RECORD_FILE}`);
   // Releases up to 0.15 ran separate roles on the same folders, and know only STORES.
-  if (bytes === undefined) return nodes === 1 ? undefined : { ...ONE_PROCESS, nodes, stores: nodes, sharesPort: false };
+  if (bytes === undefined) return count === 1 ? undefined : { count, isInCluster: false, drainedStores: [] };
   const { data } = recordSchema.safeParse(tryOr(undefined, () => JSON.parse(Buffer.from(bytes).toString())));
-  if (data === undefined)
-    throw new ConfigError(
-      `${directory}/${RECORD_FILE} is damaged: delete it, and start the server with --cores or --stores`,
-    );
-  // One node of a cluster needs no supervisor.
-  if (nodes === 1 && data.isInCluster) return undefined;
-  return { ...data, nodes, stores: Math.min(data.stores, nodes) };
+  if (data === undefined) throw new ConfigError(`${directory}/${RECORD_FILE} is damaged: put the intact file back`);
+  return count === 1 && data.isInCluster ? undefined : { ...data, count };
 }
 
 /** Rejects with ConfigError if a marker file is malformed. */
 export async function readLayout(disk: Disk, directory: string): Promise<Layout> {
   const single = newLayout(directory);
-  const nodes = await readNodeCount(disk, directory);
-  const hasRecord = (await disk.readFile(`${directory}/${NODE_FILE}`)) !== undefined;
-  // A single server becomes a local node at the moment when its PD becomes a member.
-  if (nodes === 1 && !hasRecord && (await pdStateIn(disk, serverDirectories(single).pd)) !== 'member') return single;
-  const topology = await readTopology(disk, directory, nodes);
+  const localNodes = await readLocalNodes(disk, directory);
   const hasBinlogInLog = (await listFileNames(disk, join(directory, STATEMENT_LOGS))).some(isBinlogEntry);
-  if (topology !== undefined) return { directory, kind: 'local-nodes', topology, hasBinlogInLog };
-  return { ...single, kind: hasRecord ? 'node' : 'separate-role', hasBinlogInLog };
-}
-
-/** An unchanged file is not written, so that a full disk is no obstacle. */
-async function writeMarker(disk: Disk, path: string, value: unknown): Promise<void> {
-  const bytes = Buffer.from(`${JSON.stringify(value)}\n`);
-  const before = await disk.readFile(path);
-  if (before === undefined || !bytes.equals(before)) await disk.replaceFile(path, bytes);
+  if (localNodes !== undefined) return { directory, kind: 'local-nodes', localNodes, hasBinlogInLog };
+  if ((await disk.readFile(`${directory}/${NODE_FILE}`)) !== undefined)
+    return { directory, kind: 'node', hasBinlogInLog };
+  const isMember = (await pdStateIn(disk, serverDirectories(single).pd)) === 'member';
+  return isMember ? { directory, kind: 'separate-role', hasBinlogInLog } : single;
 }
 
 async function removeMarker(disk: Disk, directory: string, name: string): Promise<void> {
@@ -164,26 +136,45 @@ async function removeMarker(disk: Disk, directory: string, name: string): Promis
   await disk.syncDirectory(directory);
 }
 
-/** Until both files are written, LOCAL_NODES keeps or gets `keptNodes`, so a crash in between is an unfinished change. */
-export async function writeTopology(disk: Disk, directory: string, topology: Topology): Promise<void> {
-  const { nodes, keptNodes } = topology;
-  const record = recordSchema.parse({ ...topology, format: FORMAT });
-  const writeRecord = (): Promise<void> => writeMarker(disk, `${directory}/${RECORD_FILE}`, record);
-  if (keptNodes !== undefined) await writeRecord();
-  await (nodes === 1
-    ? removeMarker(disk, directory, COUNT_FILE)
-    : writeMarker(disk, `${directory}/${COUNT_FILE}`, nodes));
-  await writeRecord();
+/** Adds to the stores whose folders may be erased. Release 0.19 takes the record for an interrupted `--cores 1`. */
+export function markDraining(
+  disk: Disk,
+  directory: string,
+  { isInCluster, drainedStores: earlier }: LocalNodes,
+  storeIds: readonly number[],
+): Promise<void> {
+  const drainedStores = [...new Set([...earlier, ...storeIds])];
+  const record = {
+    format: FORMAT,
+    stores: 1,
+    sharesPort: true,
+    isInCluster,
+    keptNodes: 1,
+    isDraining: true,
+    drainedStores,
+  };
+  return disk.replaceFile(`${directory}/${RECORD_FILE}`, Buffer.from(`${JSON.stringify(record)}\n`));
 }
 
-/** Marks a single server that is about to become a local node. The mark has no effect until its PD is a member. */
-export function beginConversion(disk: Disk, directory: string): Promise<void> {
-  return writeTopology(disk, directory, ONE_PROCESS);
+/** Records that only the first node is left. In a cluster, that is an ordinary node. */
+export async function forgetFurtherNodes(disk: Disk, directory: string, { isInCluster }: LocalNodes): Promise<void> {
+  await removeMarker(disk, directory, COUNT_FILE);
+  if (isInCluster) await forgetLocalNodes(disk, directory);
 }
 
-/** Removes the mark of a conversion that never took effect. */
-export async function cancelConversion(disk: Disk, { directory, kind }: Layout): Promise<void> {
-  if (kind === 'single-server') await removeMarker(disk, directory, RECORD_FILE);
+export function forgetLocalNodes(disk: Disk, directory: string): Promise<void> {
+  return removeMarker(disk, directory, RECORD_FILE);
+}
+
+/** Gives a node whose PD has become a standalone one the files of a single server. Columnar replicas are rebuilt. */
+export async function forgetNode(disk: Disk, { data, replicas }: Directories): Promise<void> {
+  const logs = join(data, STATEMENT_LOGS);
+  const binlogEntries = (await listFileNames(disk, logs)).filter(isBinlogEntry);
+  for (const name of binlogEntries) await disk.rename(join(logs, name), join(data, name));
+  if (binlogEntries.length > 0) await disk.syncDirectory(logs);
+  if (replicas !== undefined) await disk.remove(replicas);
+  await disk.syncDirectory(data);
+  await removeMarker(disk, data, NODE_FILE);
 }
 
 /** Completes the move of the binlog into log/, which an earlier release may have left unfinished. */

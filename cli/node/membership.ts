@@ -40,7 +40,6 @@ export interface MembershipOptions extends BinlogRoleOptions {
   readonly storeId: StoreId;
   /** The addresses at which the node's binlog may have been served in earlier runs. */
   readonly formerAddresses: readonly string[];
-  readonly mayJoinPd: boolean;
   readonly saveRecord: (record: NodeRecord) => Promise<void>;
 }
 
@@ -117,6 +116,11 @@ export class Membership {
     await this.#reconcileTask.untilIdle();
   }
 
+  /** Resolves when the node's binlog, if it has one, has all commits so far. */
+  async untilBinlogIsCurrent(): Promise<void> {
+    await this.#binlog?.health();
+  }
+
   /** Stops everything that needs the cluster to close. */
   async stop(): Promise<void> {
     this.#reconcileTask?.close();
@@ -144,7 +148,7 @@ export class Membership {
   }
 
   async #reconcile(place: MembershipOptions): Promise<void> {
-    const { pd, storage, storeId, mayJoinPd } = place;
+    const { pd, storage, storeId } = place;
     const { address } = this.#self;
     this.#pdMembers = await pd.members();
     const { members } = this.#pdMembers;
@@ -152,7 +156,7 @@ export class Membership {
     if (ownId !== undefined && !members.some(({ memberId }) => Number(memberId) === ownId))
       await this.#handlePdMemberRemoval();
     const state = (await pd.getStore(storeId))?.state;
-    if (mayJoinPd && this.#pd === undefined && state === 'up') await this.#fillPdVacancy(pd.leaderAddress, members);
+    if (this.#pd === undefined && state === 'up') await this.#fillPdVacancy(pd.leaderAddress, members);
     await this.#openBinlog(place);
     if (this.#binlog !== undefined) this.#staleAddresses.delete(address);
     // The list has this member's former address until it has replicated the new one.

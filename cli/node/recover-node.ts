@@ -8,7 +8,6 @@ import {
   ConfigError,
   createLogger,
   defined,
-  type Logger,
   ResourceStack,
   realEnv,
   recoverWith,
@@ -29,21 +28,18 @@ import {
 import { readStoreIdentity } from '../../tikv-lite/index.ts';
 import type { ProcessDescription } from '../assembly/description.ts';
 import { describeProcess } from '../assembly/presets.ts';
-import { RoleServer } from '../assembly/role-server.ts';
+import type { RoleServer } from '../assembly/role-server.ts';
 import type { Config } from '../config.ts';
 import { outcomeOf, requireConfirmation, waitForRecovery } from '../ctl/recover.ts';
 import { claimNodeDirectory } from '../data-directory/claim-directory.ts';
 import { type Layout, newLayout, pdStateIn, readLayout, serverDirectories } from '../data-directory/layout.ts';
 import { type NodeRecord, readRecord, writeRecord } from '../data-directory/node-record.ts';
-import { describeLocalStore } from '../local-nodes/describe.ts';
-import { planLocalNodes } from '../local-nodes/plan.ts';
-import { localStoreBudgetMb, memorySettings } from '../memory-settings.ts';
+import { describeLocalStores } from '../former-local-nodes/describe.ts';
 import { openPdComponent, type PdRoleOptions } from '../roles/pd.ts';
-import { openStoreComponent, type StoreComponent } from '../roles/store.ts';
 import { exitOnUncaughtError } from '../uncaught-errors.ts';
 import { PROBE_TIMEOUT_MS } from './admission.ts';
-import { registerRolePlaceholders } from './membership.ts';
 import { moveNodes } from './move-nodes.ts';
+import { type OwnStore, openOwnStore } from './open-store.ts';
 import { checkNodeSettings, memberNameAt, nodeAddress } from './settings.ts';
 
 export interface RecoverFlags {
@@ -62,14 +58,9 @@ function say(text: string): void {
   process.stdout.write(text);
 }
 
-/** A store of the directory, with the port on which it serves. */
-interface OwnStore extends StoreComponent {
-  readonly server: RoleServer;
-}
-
 /** Local nodes without a cluster need no record, and an earlier release may have left none. */
-function isOwnCluster({ kind, topology }: Layout): boolean {
-  return kind === 'local-nodes' && !topology.isInCluster;
+function isOwnCluster({ localNodes }: Layout): boolean {
+  return localNodes?.isInCluster === false;
 }
 
 async function refusal({ directory, kind }: Layout): Promise<ConfigError> {
@@ -95,32 +86,9 @@ function describeNodes(
     ? given
     : { ...given, node: { ...given.node, addr: given.node.addr || recorded } };
   checkNodeSettings(config, flags);
-  if (layout.kind !== 'local-nodes') return [describeProcess('start', config, layout)];
-  const budgetMb = localStoreBudgetMb(layout.topology.nodes, config, realEnv.host);
-  return planLocalNodes(config, layout, layout.topology, budgetMb).map((plan) => describeLocalStore(plan, []));
-}
-
-/** Opens a store whose PD will be at `pdAddress`. `ofPd` closes after all stores. */
-async function openOwnStore(
-  description: ProcessDescription,
-  { log, pdAddress }: { readonly log: Logger; readonly pdAddress: string },
-  opened: ResourceStack,
-): Promise<OwnStore & { readonly ofPd: ResourceStack }> {
-  const { config, memory } = memorySettings(description, realEnv.host, log);
-  const env = { ...realEnv, host: memory.host };
-  const { store: directory } = description.directories;
-  const { claimed, storeClusterId } = await claimNodeDirectory(env, description.directories, opened);
-  if (storeClusterId === undefined) throw new ConfigError(`${directory} holds no data: recover another node`);
-  const server = await RoleServer.open({ env, config, log, memory }, description, opened);
-  registerRolePlaceholders(server.grpc);
-  const ofPd = opened.add(new ResourceStack());
-  const store = await openStoreComponent(
-    server,
-    { directory, claimed, endpoints: [pdAddress], rebuildsPd: true },
-    opened,
-  );
-  await server.listen(opened);
-  return { ...store, server, ofPd };
+  const { localNodes } = layout;
+  if (localNodes === undefined) return [describeProcess('start', config, layout)];
+  return describeLocalStores(config, layout, localNodes, realEnv.host);
 }
 
 async function moveAddresses(layout: Layout, record: NodeRecord, moves: string): Promise<void> {
@@ -150,8 +118,8 @@ export async function recoverNode(given: Config, flags: RecoverFlags): Promise<v
   exitOnUncaughtError(log);
   const address = nodeAddress(config);
   await withResource(new ResourceStack(), async (opened) => {
-    const open = (node: ProcessDescription): ReturnType<typeof openOwnStore> =>
-      openOwnStore(node, { log, pdAddress: address }, opened);
+    const open = (node: ProcessDescription): Promise<OwnStore> =>
+      openOwnStore(node, { log, endpoints: [address], rebuildsPd: true }, opened);
     const own = await open(first);
     const stores: OwnStore[] = [own];
     // A local node whose folder is gone is lost like any other.

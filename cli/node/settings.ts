@@ -60,8 +60,6 @@ export function checkNodeSettings(config: Config, flags: object): void {
   if ([server['sql-port'], server['status-port']].includes(parseAddress(node.addr).port))
     throw new ConfigError(`--addr ${node.addr}: the port must differ from --sql-port and --status-port`);
   if (server.memory) throw new ConfigError('--memory cannot be combined with --addr: a node keeps its data on disk');
-  if (server.stores > 1 || server.gateways > 1)
-    throw new ConfigError('--stores and --gateways cannot be combined with --addr: use --cores instead');
 }
 
 /** Returns the name of the PD member of the node at `address`. */

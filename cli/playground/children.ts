@@ -1,7 +1,7 @@
 /** Tells the supervisor how to start and stop each process of a playground. */
 
 import type { ChildProcess } from 'node:child_process';
-import { type ChildPlan, spawnShoal, untilShoalIsReady } from '../supervisor/child.ts';
+import { type ChildPlan, spawnShoal, untilShoalIsReady } from './child.ts';
 import type { PlannedProcess, PlaygroundRole } from './layout.ts';
 import { isTikvLogNoise, spawnTikvNode, untilTikvServes } from './tikv/launch.ts';
 

@@ -10,7 +10,6 @@ import type { Config } from '../config.ts';
 import { withSharedBudget } from '../memory-settings.ts';
 import { readRootPassword, rootPasswordPath } from '../root-password.ts';
 import { printReady, untilStopped } from '../run-process.ts';
-import { Supervisor } from '../supervisor/supervisor.ts';
 import {
   certificatesIn,
   chooseSecurity,
@@ -33,6 +32,7 @@ import {
   ROLES,
   type RoleCounts,
 } from './layout.ts';
+import { Supervisor } from './supervisor.ts';
 import { checkTikvNodes, fatalErrorOf, tikvCommandOf, untilTikvReplicates } from './tikv/launch.ts';
 import { type NodePlacement, planTikv, REPLICAS } from './tikv/nodes.ts';
 import { findTikvPrograms } from './tikv/programs.ts';

@@ -4,9 +4,10 @@ import { pdGcBarrierHold } from '../../backup/index.ts';
 import { type Metrics, randomHex, type StoreId } from '../../base/index.ts';
 import { RemoteLog } from '../../binlog/remote/index.ts';
 import { TikvPdApi } from '../../pd/rpc/index.ts';
-import { serverUuid, withColumnarNodeList } from '../../sql/index.ts';
+import { openNodeThread, serverUuid, withColumnarNodeList } from '../../sql/index.ts';
 import { type ClusterStorage, clusterViewOf, tikvClusterViewOf } from '../../tikv-lite/index.ts';
 import { type GrpcStoreClient, remoteCompaction } from '../../tikv-lite/server/index.ts';
+import { ownAddressOf } from '../access/enrollment.ts';
 import type { Assembly, Role } from '../assembly/assembly.ts';
 import type { OpenedRole } from '../assembly/process.ts';
 import { WAITING_FOR_CLUSTER } from '../assembly/process-status.ts';
@@ -14,6 +15,10 @@ import { buildAndNodeVersion, GrpcColumnarTransport } from '../columnar/grpc-lin
 import { clusterMembers } from '../members/member-service.ts';
 import { openSqlFrontEnd, type SqlFrontEndOptions } from '../sql-front-end.ts';
 import { exportMetric, exportMetrics } from '../status/metric-definitions.ts';
+import { NodeSharing } from '../threads/node-sharing.ts';
+import { SqlThreads } from '../threads/sql-threads.ts';
+import { planSqlThreads } from '../threads/thread-memory.ts';
+import { ThreadPool } from '../threads/thread-pool.ts';
 import { binlogNodeVersions } from './binlog-members.ts';
 import { type ClusterConnection, connectCluster } from './connect-cluster.ts';
 import { SequencerPort } from './sequencer-port.ts';
@@ -28,7 +33,7 @@ async function openRemoteLog(assembly: Assembly, cluster: ClusterConnection): Pr
   const binlog = new RemoteLog({
     ...cluster,
     clusterId: pd.clusterId,
-    ownAddress: assembly.find('server')?.advertisedAddress,
+    ownAddress: ownAddressOf(assembly.description) || undefined,
     serverUuid: await serverUuid(storage, random),
   });
   history.onFork((next) => {
@@ -38,7 +43,7 @@ async function openRemoteLog(assembly: Assembly, cluster: ClusterConnection): Pr
 }
 
 /** Opens the clients through which the SQL layer uses the cluster. */
-async function openClients(assembly: Assembly, cluster: ClusterConnection): Promise<SqlFrontEndOptions> {
+export async function openGatewayClients(assembly: Assembly, cluster: ClusterConnection): Promise<SqlFrontEndOptions> {
   const { process, opened } = assembly;
   const { config, log } = process;
   const { links, tlsStatus } = assembly.need('network');
@@ -89,6 +94,17 @@ function registerStoreMetrics(metrics: Metrics, stores: GrpcStoreClient, storage
   });
 }
 
+function openFrontEnd(assembly: Assembly, clients: SqlFrontEndOptions): Promise<OpenedRole> {
+  const plan = planSqlThreads(assembly.description, assembly.process.memory);
+  if (plan === undefined) return openSqlFrontEnd(assembly, clients);
+  const pool = new ThreadPool(assembly, plan, () => new NodeSharing(assembly));
+  return openSqlFrontEnd(
+    assembly,
+    { ...clients, threads: pool.peers, openDeployment: (options) => openNodeThread(options, pool.peers) },
+    new SqlThreads(assembly, pool),
+  );
+}
+
 async function openGateway(assembly: Assembly): Promise<OpenedRole> {
   const { env, config } = assembly.process;
   const { data, replicas } = assembly.description.directories;
@@ -97,9 +113,9 @@ async function openGateway(assembly: Assembly): Promise<OpenedRole> {
   const starting = { role: 'SQL server', obstacle: async () => WAITING_FOR_CLUSTER, status: () => ({ ...tlsStatus }) };
   await assembly.status.openEarly(starting, assembly.opened);
   const cluster = await connectCluster(assembly);
-  const clients = await openClients(assembly, cluster);
+  const clients = await openGatewayClients(assembly, cluster);
   if (replicas !== undefined) await cluster.history.discardAbandonedReplicas(env.disk, replicas);
-  const frontEnd = await openSqlFrontEnd(assembly, clients);
+  const frontEnd = await openFrontEnd(assembly, clients);
   const drainMs = (config.server['graceful-wait-s'] + config.server['drain-s']) * 1000;
   return { ...frontEnd, closesWithinMs: drainMs + DEREGISTER_TIMEOUT_MS };
 }

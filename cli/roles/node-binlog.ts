@@ -3,16 +3,27 @@
 import { retryUntilPdResponds } from '../../tikv-lite/index.ts';
 import type { Assembly, Role } from '../assembly/assembly.ts';
 import type { OpenedRole } from '../assembly/process.ts';
+import { parseAddress } from '../cluster-options.ts';
+import type { Config } from '../config.ts';
 import { finishBinlogMove } from '../data-directory/layout.ts';
 import { writeRecord } from '../data-directory/node-record.ts';
-import { unrecordedBinlogAddresses } from '../local-nodes/plan.ts';
 import type { MembershipOptions } from '../node/membership.ts';
+import { HOST, PORT_RANGES } from '../playground/layout.ts';
 import { setBinlogGcBarrier } from './binlog-members.ts';
 import { connectCluster } from './connect-cluster.ts';
 
+/**
+ * Returns where a server without a node record may have served its binlog: in a separate process up to release 0.15, and
+ * on the first node during a held upgrade from it. `firstPdAddress` tells the ports that it began with.
+ */
+function unrecordedBinlogAddresses({ server }: Config, firstPdAddress: string): readonly string[] {
+  const bases = [server['sql-port'], parseAddress(firstPdAddress).port - PORT_RANGES.pd.offset];
+  return bases.flatMap((base) => [PORT_RANGES.pd, PORT_RANGES.binlog].map(({ offset }) => `${HOST}:${base + offset}`));
+}
+
 function membershipOptions(
   assembly: Assembly,
-): Pick<MembershipOptions, 'directory' | 'formerAddresses' | 'mayJoinPd' | 'saveRecord'> {
+): Pick<MembershipOptions, 'directory' | 'formerAddresses' | 'saveRecord'> {
   const { env, config } = assembly.process;
   const { directories, peers } = assembly.description;
   const { membership, record: former } = assembly.need('node');
@@ -24,7 +35,6 @@ function membershipOptions(
   return {
     directory: directories.binlog,
     formerAddresses,
-    mayJoinPd: machine?.isFirst !== false,
     saveRecord: (record) => writeRecord(env.disk, directories.data, record),
   };
 }

@@ -22,7 +22,6 @@ async function enterCluster(
 ): Promise<StartPlan> {
   const { env, config } = assembly.process;
   const server = assembly.need('server');
-  if (machine?.isFirst === false) return { kind: 'resume', clusterId: state.storeClusterId, peers: machine.endpoints };
   if (machine?.isInCluster === false) {
     // There is no cluster to discover, and a held upgrade can still be rolled back.
     const plan = planStart({ ...config, server: { ...config.server, 'hold-upgrade': false } }, state);

@@ -28,6 +28,7 @@ import { registerHealthMetric } from '../status/health-metric.ts';
 import { exportMetric } from '../status/metric-definitions.ts';
 import { registerStoreMetrics } from '../status/store-metrics.ts';
 import { SqlThreads } from '../threads/sql-threads.ts';
+import { StandaloneSharing } from '../threads/standalone-sharing.ts';
 import { planSqlThreads } from '../threads/thread-memory.ts';
 import { ThreadPool } from '../threads/thread-pool.ts';
 
@@ -69,13 +70,14 @@ async function openOwnStorage(
   const { clock, timers } = process.env;
   const { node, pd } = standalone;
   const threadPlan = planSqlThreads(description, process.memory);
-  const threads = threadPlan && new SqlThreads(assembly, new ThreadPool(assembly, standalone, threadPlan));
+  const threads =
+    threadPlan && new ThreadPool(assembly, threadPlan, (peers) => new StandaloneSharing(assembly, standalone, peers));
   const notices = threads && opened.add(new ChangeNotices(pd, timers));
   const garbage = new LocalGcHold();
   const gc: GcOptions = {
     ...GARBAGE_COLLECTION,
     neededAfter: () => garbage.neededAfter(neededByLog()),
-    advanceElsewhere: threads?.pool.reads.advance,
+    advanceElsewhere: threads?.storage.reads.advance,
     localPd: pd,
   };
   const storage = opened.add(await openStorage({ host: node.host, oracle: pd, clock, timers, gc, notices }));
@@ -134,15 +136,15 @@ function openSql(assembly: Assembly): Promise<OpenedRole> {
     {
       ...store,
       isShared: false,
-      threads: threads?.pool.peers,
-      openDeployment: threads?.pool.deployment.open,
+      threads: threads?.peers,
+      openDeployment: threads?.storage.deployment.open,
       binlog,
       certificateDisk: env.disk,
       registerMetrics: (metrics, timestamps) => {
         if (binlog !== undefined) registerBinlogMetrics(metrics, timestamps, binlog);
       },
     },
-    threads,
+    threads && new SqlThreads(assembly, threads),
   );
 }
 

@@ -1,11 +1,9 @@
-/** A SQL thread: a gateway that reads the store's memory, and serves the sockets that the store's thread gives it. */
+/** A SQL thread: a gateway that serves the sockets which the store's thread gives it. */
 
 import { join } from 'node:path';
-import { LocalGcHold } from '../../backup/index.ts';
 import {
   createLogger,
   type Env,
-  MEGABYTE,
   type MetricValue,
   type ParentThreadLink,
   PeriodicTask,
@@ -13,120 +11,91 @@ import {
   ResourceStack,
   realEnv,
   reportBugsTo,
-  reportIfBug,
   type ThreadLink,
-  type Ts,
-  withTimeout,
 } from '../../base/index.ts';
-import { ThreadLog } from '../../binlog/index.ts';
-import { type PdClient, ThreadTimestampOracle } from '../../pd/index.ts';
-import { ThreadDeployment } from '../../sql/index.ts';
 import { LinkedPeers, SharedLogFile, SharedReplicas } from '../../sql/threads/index.ts';
-import { type ClusterView, clusterViewOf } from '../../tikv-lite/index.ts';
-import { ThreadStorage, ThreadStores } from '../../tikv-lite/threads/index.ts';
 import { Assembly } from '../assembly/assembly.ts';
 import { sqlThreadMemorySettings } from '../memory-settings.ts';
 import { openMySqlService, type SqlFrontEndOptions } from '../sql-front-end.ts';
 import { threadMetricsOf } from '../status/sql-metrics.ts';
+import { tracerOf } from '../tracing/configured-tracer.ts';
+import { openStandaloneClients } from './standalone-clients.ts';
 import {
   openLink,
-  PD_SERVICE,
   SERVER_SERVICE,
   type ServerService,
   type SocketMessage,
   THREAD_SERVICE,
+  type ThreadFigures,
   type ThreadService,
   type ThreadSpec,
 } from './thread-protocol.ts';
 
 const REPORT_INTERVAL_MS = 1000;
-const KILL_CHECK_MS = 100;
 
-function pdOver(link: ThreadLink, { clock }: Env, { clusterId, timestamps }: ThreadSpec): PdClient {
-  const remote = link.remote<PdClient>(PD_SERVICE);
-  const oracle = new ThreadTimestampOracle(clock, timestamps, remote.getTs);
-  return Object.create(remote, {
-    clusterId: { value: clusterId },
-    getTs: { value: () => oracle.getTs() },
-    majorityTimeMs: { value: undefined },
-  });
+export interface ThreadParts extends Pick<ThreadSpec, 'firstThread'> {
+  readonly assembly: Assembly;
+  /** It delivers calls from the first `await` on, so services must be added before that. */
+  readonly link: ThreadLink;
+  readonly peers: LinkedPeers;
 }
 
-/** An interrupted statement stops waiting, and the compaction goes on. */
-function compactionOver(link: ThreadLink, { timers }: Env): NonNullable<ClusterView['compact']> {
-  return async (ranges, checkInterrupted) => {
-    const compacted = link.remote<ServerService>(SERVER_SERVICE).compact(ranges);
-    compacted.catch(reportIfBug);
-    for (;;) {
-      const failures = await withTimeout(timers, KILL_CHECK_MS, compacted);
-      if (failures !== undefined) return failures;
-      checkInterrupted();
-    }
-  };
+export interface ThreadClients {
+  readonly options: SqlFrontEndOptions;
+  readonly stores?: { readonly calls: ThreadFigures['storeRequests'] };
 }
 
-async function openClients(
-  { process: { env, config }, opened }: Assembly,
-  link: ThreadLink,
-  spec: ThreadSpec,
-  stores: ThreadStores,
-): Promise<SqlFrontEndOptions> {
-  const pd = pdOver(link, env, spec);
-  const threads = new LinkedPeers(spec.number, spec.counters, env.timers);
-  threads.connect(0, link);
-  const sharedReplicas = config.columnar.mode === 'on' ? opened.add(new SharedReplicas(link, env.timers)) : undefined;
-  const binlog =
-    spec.serverUuid === undefined ? undefined : opened.add(new ThreadLog(link, env.timers, spec.serverUuid));
-  const garbage = new LocalGcHold();
-  const neededAfter = (): Ts | undefined => garbage.neededAfter(undefined);
-  const storage = opened.add(new ThreadStorage({ ...env, link, pd, stores, safePoint: spec.safePoint, neededAfter }));
-  // The link delivers calls from here on, so all its services must have been added.
-  await binlog?.refresh();
-  return {
-    storage,
-    isShared: false,
-    openDeployment: new ThreadDeployment(threads, spec.gatewayId).open,
-    featureVersion: spec.featureVersion,
-    threads,
-    cluster: { ...clusterViewOf(pd), compact: compactionOver(link, env) },
-    garbage,
-    binlog,
-    sharedReplicas,
-    sharedLogFile: (number) => new SharedLogFile(link, number),
-    temporaryDirectory: join(config.server['data-dir'], 'tmp', `thread-${spec.number}`),
-    registerMetrics: () => undefined,
-  };
+/** A single server does not load gRPC. */
+async function clientsOf({ storage }: ThreadSpec): Promise<(parts: ThreadParts) => Promise<ThreadClients>> {
+  if (storage.kind === 'standalone') return (parts) => openStandaloneClients(parts, storage);
+  const { openNodeClients } = await import('./node-clients.ts');
+  return (parts) => openNodeClients(parts, storage);
 }
 
-export async function runSqlThread({ port, data }: ParentThreadLink): Promise<void> {
-  const spec = data as ThreadSpec;
-  const { description, plan } = spec;
+async function newAssembly(spec: ThreadSpec): Promise<Assembly> {
+  const { description } = spec;
   const log = createLogger({ level: description.config.log.level }).child({ thread: spec.number });
   reportBugsTo((err) => log.error({ err }, RECOVERED_BUG));
   const withoutInit = { ...description.config, server: { ...description.config.server, init: '' } };
   const { config, memory } = sqlThreadMemorySettings(withoutInit, spec, realEnv.host);
-  const env: Env = { ...realEnv, host: memory.host };
-  env.timers.scheduler.shareRequestTimes(spec.requestTimes);
   const opened = new ResourceStack();
-  const assembly = new Assembly({ env, config, log, memory }, description, opened);
+  const tracer = await tracerOf(config, log);
+  const env: Env = { ...realEnv, host: memory.host, tracer: tracer && opened.add(tracer) };
+  env.timers.scheduler.shareRequestTimes(spec.requestTimes);
+  return new Assembly({ env, config, log, memory }, description, opened);
+}
+
+export async function runSqlThread({ port, data }: ParentThreadLink): Promise<void> {
+  const spec = data as ThreadSpec;
+  const [assembly, openClients] = await Promise.all([newAssembly(spec), clientsOf(spec)]);
+  const { process, opened } = assembly;
+  const { env, config } = process;
   const link = openLink(port, env.timers);
   const owner = link.notified<ServerService>(SERVER_SERVICE);
-  const cacheBytes = plan.parts.blockCache * MEGABYTE;
-  const stores = opened.add(new ThreadStores({ ...env, link, memory: spec.writeLog, cacheBytes }));
-  const { sql, server } = await openMySqlService(assembly, await openClients(assembly, link, spec, stores));
+  const peers = new LinkedPeers(spec.number, spec.counters, env.timers);
+  peers.connect(0, link);
+  const sharedReplicas = config.columnar.mode === 'on' ? opened.add(new SharedReplicas(link, env.timers)) : undefined;
+  const { options, stores } = await openClients({ assembly, link, peers, firstThread: spec.firstThread });
+  const { sql, server } = await openMySqlService(assembly, {
+    ...options,
+    threads: peers,
+    sharedReplicas,
+    sharedLogFile: (number) => new SharedLogFile(link, number),
+    temporaryDirectory: join(config.server['data-dir'], 'tmp', `thread-${spec.number}`),
+  });
   opened.add(server).watchTimeouts();
   const readers = Object.entries<() => MetricValue>(threadMetricsOf(sql, server));
   const round = (): void =>
     owner.report({
       metrics: Object.fromEntries(readers.map(([name, read]) => [name, read()])),
       heapBytes: env.host.heapUsedBytes(),
-      storeRequests: stores.calls,
+      storeRequests: stores?.calls,
     });
   opened.add(new PeriodicTask({ timers: env.timers, intervalMs: REPORT_INTERVAL_MS, round })).start();
   port.onMessage((message) => {
     if (typeof message === 'object' && 'socket' in message!)
       server.acceptPaused((message as SocketMessage).socket.once('close', () => owner.socketClosed()));
   });
-  link.serve<ThreadService>(THREAD_SERVICE, { stop: () => opened.close() });
+  link.serve<ThreadService>(THREAD_SERVICE, { drain: (limitMs) => server.drain(limitMs), stop: () => opened.close() });
   owner.ready();
 }

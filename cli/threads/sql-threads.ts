@@ -6,7 +6,6 @@ import type { Assembly } from '../assembly/assembly.ts';
 import type { FurtherThreads, MySqlService } from '../sql-front-end.ts';
 import { CONNECTIONS_PER_THREAD, threadsForConnections } from './thread-count.ts';
 import type { RunningThread, ThreadPool } from './thread-pool.ts';
-import type { ThreadFigures } from './thread-protocol.ts';
 
 /** The longest that a new connection waits for threads to start. */
 const MAX_CONNECTION_WAIT_MS = 3000;
@@ -28,7 +27,7 @@ export class SqlThreads implements FurtherThreads {
     this.pool = pool;
   }
 
-  /** With `--cores`, it waits for the threads, unless resumed DDL delays them. Rejects if one fails to start. */
+  /** With `--cores`, it waits for the threads, unless resumed DDL or an upgrade delays them. Rejects if one fails to start. */
   async start(first: MySqlService): Promise<void> {
     this.#first = first;
     if (this.#assembly.description.sqlThreads?.isAutomatic === true) return;
@@ -94,11 +93,8 @@ export class SqlThreads implements FurtherThreads {
   readonly metricValues = (name: string): readonly MetricValue[] =>
     [...this.pool.running].flatMap(({ figures }) => figures?.metrics[name] ?? []);
 
-  /** Returns how many requests the SQL threads have served from shared memory, and how many they have sent to the store. */
-  storeRequests(): ReadonlyMap<string, number> {
-    const sum = (kind: keyof ThreadFigures['storeRequests']): number =>
-      [...this.pool.running].reduce((total, { figures }) => total + (figures?.storeRequests[kind] ?? 0), 0);
-    return new Map((['local', 'remote'] as const).map((kind) => [kind, sum(kind)]));
+  drain(limitMs: number): Promise<void> {
+    return this.pool.drain(limitMs);
   }
 
   async close(): Promise<void> {

@@ -55,7 +55,8 @@ export function planSqlThreads(
   const totalMb = reservedMb + lent.rangeCacheMb + lent.blockCacheMb;
   const count = Math.min(description.sqlThreads?.count ?? 0, Math.floor(totalMb / MIN_SQL_THREAD_MB));
   if (count === 0) return undefined;
-  const budgetMb = Math.floor(totalMb / count);
+  // The threads of a node read no files, so its store keeps what they do not need.
+  const budgetMb = description.preset === 'node' ? MIN_SQL_THREAD_MB : Math.floor(totalMb / count);
   const blockCache = MIN_CACHE_MB + Math.floor((budgetMb - MIN_SQL_THREAD_MB) / 2);
   const rest = planMemory(
     { budgetMb: budgetMb - blockCache, heapLimitMb: Math.floor(host.heapLimitBytes / MEGABYTE) },
@@ -63,10 +64,15 @@ export function planSqlThreads(
     { childHeapMb: helper['memory-mb'] },
   );
   const leftBytes = (partMb: number, lentMb: number, threads: number): number =>
-    Math.floor(partMb - (lentMb * threads) / count) * MEGABYTE;
+    Math.floor(partMb - (lentMb * threads * budgetMb) / totalMb) * MEGABYTE;
   return {
     count,
-    each: { ...rest, budgetMb, parts: { ...rest.parts, blockCache } },
+    each: {
+      ...rest,
+      budgetMb,
+      columnarHeapMb: rest.helpers.heapMb || plan.columnarHeapMb,
+      parts: { ...rest.parts, blockCache },
+    },
     cacheBytesBeside: (threads) => [
       leftBytes(plan.rangeCacheMb, lent.rangeCacheMb, threads),
       leftBytes(plan.parts.blockCache, lent.blockCacheMb, threads),

@@ -3,9 +3,7 @@
 import type { Socket } from 'node:net';
 import {
   MEGABYTE,
-  maxOfTs,
   pause,
-  randomHex,
   recoverWith,
   reportIfBug,
   startThread,
@@ -15,11 +13,9 @@ import {
   withTimeout,
   YOUNG_GENERATION_BYTES,
 } from '../../base/index.ts';
-import { serveBinlog } from '../../binlog/index.ts';
-import { ThreadDeployment } from '../../sql/index.ts';
 import { LinkedPeers, newPeerCounters, ReplicaSharing, serveLogFiles } from '../../sql/threads/index.ts';
-import type { StandaloneStore } from '../../tikv-lite/index.ts';
-import { SharedStore, ThreadReads } from '../../tikv-lite/threads/index.ts';
+import type { StoreNode } from '../../tikv-lite/index.ts';
+import { shrinkCaches } from '../../tikv-lite/threads/index.ts';
 import type { Assembly } from '../assembly/assembly.ts';
 import { SQL_THREAD_SCRIPT } from '../helper-settings.ts';
 import type { MySqlService } from '../sql-front-end.ts';
@@ -27,7 +23,6 @@ import { loadPasswordKey } from '../tls-files.ts';
 import type { SqlThreadPlan } from './thread-memory.ts';
 import {
   openLink,
-  PD_SERVICE,
   SERVER_SERVICE,
   type ServerService,
   type SocketMessage,
@@ -37,10 +32,26 @@ import {
   type ThreadSpec,
 } from './thread-protocol.ts';
 
-/** The write log holds a memtable that is being flushed, and the next one. */
-const MEMTABLES_IN_WRITE_LOG = 2;
 const RETRY_MS = 1000;
 const STOP_TIMEOUT_MS = 10_000;
+
+/** How one SQL thread reaches the storage. */
+export interface ThreadAccess {
+  readonly spec: ThreadSpec['storage'];
+  /** Returns the functions to call when the thread has ended. */
+  serve(link: ThreadLink): readonly ((() => void) | undefined)[];
+  /** Removes the records of the ended thread. Rejects if the store takes no writes. */
+  evict(): Promise<void>;
+}
+
+/** What differs between a single server and a node. */
+export interface StorageSharing {
+  readonly node: StoreNode;
+  /** Resolves when threads may start, or when `keepsWaiting` returns false. Rejects if the store takes no writes. */
+  untilAdmitted(first: MySqlService, keepsWaiting: () => boolean): Promise<void>;
+  newAccess(first: MySqlService): ThreadAccess;
+  close(): void;
+}
 
 export interface RunningThread {
   readonly thread: Thread;
@@ -53,31 +64,25 @@ export interface RunningThread {
 /** What is opened for the first thread that starts. */
 interface Sharing {
   readonly first: MySqlService;
-  readonly store: SharedStore;
   readonly replicas: ReplicaSharing | undefined;
 }
 
-export class ThreadPool {
+export class ThreadPool<Storage extends StorageSharing = StorageSharing> {
   readonly plan: SqlThreadPlan;
   readonly peers: LinkedPeers;
-  /** The deployment of the store's own thread. */
-  readonly deployment: ThreadDeployment;
-  readonly reads = new ThreadReads();
+  readonly storage: Storage;
   readonly running = new Set<RunningThread>();
   readonly #assembly: Assembly;
-  readonly #standalone: StandaloneStore;
   #opening: Promise<Sharing | undefined> | undefined;
   #startedCount = 0;
   #isDelayed = false;
   #isStopped = false;
 
-  constructor(assembly: Assembly, standalone: StandaloneStore, plan: SqlThreadPlan) {
-    const { timers, random } = assembly.process.env;
+  constructor(assembly: Assembly, plan: SqlThreadPlan, shareStorage: (peers: LinkedPeers) => Storage) {
     this.#assembly = assembly;
-    this.#standalone = standalone;
     this.plan = plan;
-    this.peers = new LinkedPeers(0, newPeerCounters(plan.count + 1), timers);
-    this.deployment = new ThreadDeployment(this.peers, randomHex(random, 8));
+    this.peers = new LinkedPeers(0, newPeerCounters(plan.count + 1), assembly.process.env.timers);
+    this.storage = shareStorage(this.peers);
   }
 
   /** Returns whether the added threads have become ready. Rejects if the store takes no writes. */
@@ -92,7 +97,7 @@ export class ThreadPool {
     const starts: Promise<boolean>[] = [];
     while (this.#startedCount < count) starts.push(this.#startThread(sharing, ++this.#startedCount));
     this.#assembly.process.log.info({ threads: this.#startedCount }, 'starting SQL threads');
-    await sharing.store.shrinkCaches(...this.plan.cacheBytesBeside(this.#startedCount)).catch(reportIfBug);
+    await shrinkCaches(this.storage.node, ...this.plan.cacheBytesBeside(this.#startedCount)).catch(reportIfBug);
     return !(await Promise.all(starts)).includes(false);
   }
 
@@ -101,23 +106,36 @@ export class ThreadPool {
     const { process, description } = this.#assembly;
     const { disk, timers } = process.env;
     // Each thread would otherwise generate its own keys on first use.
-    await Promise.all([first.certificate.current(), loadPasswordKey(disk, description.directories.keys)]);
-    await this.deployment.admitThreads(first.sql, () => {
+    await Promise.all([first.certificate.current(), loadPasswordKey(disk, description.directories.data)]);
+    await this.storage.untilAdmitted(first, () => {
       this.#isDelayed = true;
       onDelay();
       return !this.#isStopped;
     });
     this.#isDelayed = false;
     if (this.#isStopped) return undefined;
-    const logBytes = MEMTABLES_IN_WRITE_LOG * process.memory.plan.writeBufferMb * MEGABYTE;
     const { columnar, catalog } = first.sql;
     const replicas = columnar && new ReplicaSharing(columnar.replicas, catalog, timers);
-    return { first, store: new SharedStore(this.#standalone.node, timers, logBytes), replicas };
+    return { first, replicas };
   }
 
   send(to: RunningThread, socket: Socket): void {
     to.sockets++;
     to.thread.send({ socket } satisfies SocketMessage, [socket]);
+  }
+
+  /** Returns how many requests the SQL threads have served from shared memory, and how many they have sent to the store. */
+  storeRequests(): ReadonlyMap<string, number> {
+    const sum = (kind: keyof NonNullable<ThreadFigures['storeRequests']>): number =>
+      [...this.running].reduce((total, { figures }) => total + (figures?.storeRequests?.[kind] ?? 0), 0);
+    return new Map((['local', 'remote'] as const).map((kind) => [kind, sum(kind)]));
+  }
+
+  async drain(limitMs: number): Promise<void> {
+    const ready = [...this.running].filter(({ isReady }) => isReady);
+    await Promise.all(
+      ready.map(({ link }) => link.remote<ThreadService>(THREAD_SERVICE).drain(limitMs).catch(reportIfBug)),
+    );
   }
 
   async stop(): Promise<void> {
@@ -132,24 +150,18 @@ export class ThreadPool {
     };
     await Promise.all([...this.running].map(stop));
     sharing?.replicas?.close();
-    sharing?.store.close();
+    this.storage.close();
   }
 
-  #specOf({ first, store }: Sharing, number: number): ThreadSpec {
+  #specOf({ first }: Sharing, number: number, { spec: storage }: ThreadAccess): ThreadSpec {
     const { process, description } = this.#assembly;
-    const { storage } = this.#assembly.need('standaloneStore');
     return {
       number,
-      gatewayId: randomHex(process.env.random, 8),
+      firstThread: first.sql.catalog.leases.owner,
+      storage,
       description,
       plan: this.plan.each,
       serverPlan: process.memory.plan,
-      clusterId: this.#standalone.pd.clusterId,
-      featureVersion: this.#standalone.featureVersion,
-      serverUuid: first.sql.context.binlog?.serverUuid,
-      safePoint: maxOfTs(this.reads.safePoint, storage.safePoint),
-      writeLog: store.memory,
-      timestamps: this.#standalone.shareTimestamps(),
       counters: this.peers.counters,
       requestTimes: process.env.timers.scheduler.shareRequestTimes(),
     };
@@ -158,12 +170,17 @@ export class ThreadPool {
   /** Returns whether the thread has become ready. */
   #startThread(sharing: Sharing, number: number): Promise<boolean> {
     const { env, log } = this.#assembly.process;
-    const spec = this.#specOf(sharing, number);
+    const access = this.storage.newAccess(sharing.first);
+    const spec = this.#specOf(sharing, number, access);
     const thread = startThread(SQL_THREAD_SCRIPT, (env.host.heapLimitBytes - YOUNG_GENERATION_BYTES) / MEGABYTE, spec);
     const link = openLink(thread, env.timers);
     const running: RunningThread = { thread, link, isReady: false, sockets: 0, figures: undefined };
     const ready = withResolvers<boolean>();
-    const endings = [...this.#serve(sharing, running, () => ready.resolve(true)), this.peers.connect(number, link)];
+    const endings = [
+      ...access.serve(link),
+      this.#serve(sharing, running, () => ready.resolve(true)),
+      this.peers.connect(number, link),
+    ];
     this.running.add(running);
     void thread.ending.then(async ({ lastWords: reason }) => {
       this.running.delete(running);
@@ -175,7 +192,7 @@ export class ThreadPool {
         log.error({ thread: number, reason }, 'a SQL thread ended, and its connections were closed; starting another');
       else log.error({ thread: number, reason }, 'a SQL thread failed to start');
       await this.#repeat(() =>
-        this.deployment.evict(spec.gatewayId).then(
+        access.evict().then(
           () => true,
           recoverWith(() => false),
         ),
@@ -189,16 +206,9 @@ export class ThreadPool {
     while (!this.#isStopped && !(await attempt())) await pause(this.#assembly.process.env.timers, RETRY_MS);
   }
 
-  /** Returns the functions to call when the thread has ended. */
-  #serve(
-    { first, store, replicas }: Sharing,
-    running: RunningThread,
-    onReady: () => void,
-  ): readonly ((() => void) | undefined)[] {
+  /** Returns the function to call when the thread has ended. */
+  #serve({ first, replicas }: Sharing, running: RunningThread, onReady: () => void): (() => void) | undefined {
     const { link } = running;
-    const { binlog, logs } = first.sql.context;
-    const { cluster } = this.#assembly.need('standaloneStore');
-    link.serve(PD_SERVICE, this.#standalone.pd);
     link.serve<ServerService>(SERVER_SERVICE, {
       ready: () => {
         running.isReady = true;
@@ -212,9 +222,8 @@ export class ThreadPool {
           shareBytes: this.running.size * this.plan.each.parts.heap * MEGABYTE,
         };
       },
-      compact: (ranges) => cluster.compact!(ranges, () => undefined),
     });
-    serveLogFiles(link, logs);
-    return [store.serve(link), this.reads.add(link), binlog && serveBinlog(link, binlog), replicas?.serve(link)];
+    serveLogFiles(link, first.sql.context.logs);
+    return replicas?.serve(link);
   }
 }

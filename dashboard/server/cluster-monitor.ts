@@ -47,7 +47,7 @@ export class ClusterMonitor {
   constructor(env: Env, sql: SqlLayer) {
     this.#env = env;
     this.#sql = sql;
-    this.#isCluster = sql.catalog.isShared && sql.context.threads === undefined;
+    this.#isCluster = sql.upgrade !== undefined;
     this.#tableNames = new TableNames(sql.catalog);
     this.#pd = new PdObserver(defined(sql.context.cluster, 'a server with a dashboard has a PD'), env.timers);
     this.#gateways = new LastKnownValue<readonly MemberReport[]>(env.timers, GATEWAY_REPORTS_TIMEOUT_MS, []);

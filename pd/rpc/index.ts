@@ -8,6 +8,7 @@ export { verifyMemberDirectory } from '../replica/open-member.ts';
 export { rebuildStateFromStores } from '../replica/rebuild.ts';
 export { ReplicatedPd, type ReplicatedPdOptions } from '../replica/replicated-pd.ts';
 export { readSurvivorState, rebuildWithRecovery } from '../replica/survivor-state.ts';
+export { convertMemberToStandalone, isStandaloneDirectory } from '../replica/to-standalone.ts';
 export { fetchRebuildReports } from './ask-stores.ts';
 export { GrpcPdClient, type GrpcPdClientOptions } from './grpc-pd-client.ts';
 export { addMember, addressOfMember, isKnownMember, joinGroup, membersAt, removeMember } from './join-group.ts';

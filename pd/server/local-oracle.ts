@@ -33,6 +33,10 @@ export async function readTsoUpperBound(disk: Disk, path: string): Promise<numbe
   return Number(text);
 }
 
+export function writeTsoUpperBound(disk: Disk, path: string, boundMs: number): Promise<void> {
+  return disk.replaceFile(path, Buffer.from(String(boundMs), 'latin1'));
+}
+
 class TsoUpperBoundFile implements TsoBoundStorage {
   readonly #disk: Disk;
   readonly #path: string;
@@ -56,7 +60,7 @@ class TsoUpperBoundFile implements TsoBoundStorage {
     await this.#lastSave?.catch(reportIfBug);
     // Windows cannot replace a file that is open.
     await this.close();
-    await this.#disk.replaceFile(this.#path, Buffer.from(String(boundMs), 'latin1'));
+    await writeTsoUpperBound(this.#disk, this.#path, boundMs);
   }
 
   async close(): Promise<void> {

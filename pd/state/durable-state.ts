@@ -210,6 +210,10 @@ export async function readStandaloneState(disk: Disk, path: string): Promise<Dur
   return bytes === undefined || MOVED_MARKER_CONTENTS.equals(bytes) ? undefined : decodeState(bytes, path);
 }
 
+export function writeStandaloneState(disk: Disk, path: string, state: DurableState): Promise<void> {
+  return disk.replaceFile(path, encodeState(state));
+}
+
 /** Replaces the state file with a marker, so that versions that know only this file refuse to open the directory. */
 export async function markStateMoved(disk: Disk, path: string): Promise<void> {
   const bytes = await disk.readFile(path);
@@ -256,7 +260,7 @@ export async function openStateFile(
   path: string,
   newState: () => DurableState,
 ): Promise<DurableStateStore> {
-  const save = (state: DurableState): Promise<void> => disk.replaceFile(path, encodeState(state));
+  const save = (state: DurableState): Promise<void> => writeStandaloneState(disk, path, state);
   const bytes = await disk.readFile(path);
   const state = bytes === undefined ? newState() : decodeState(bytes, path);
   if (bytes === undefined) await save(state);

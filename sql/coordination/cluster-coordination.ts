@@ -30,6 +30,8 @@ export interface ClusterCoordinationOptions {
   /** The host:port that clients connect to, or a name for a node without clients. */
   readonly address: string;
   readonly hasClients: boolean;
+  /** See `GatewayRecord`. */
+  readonly firstThread?: string | undefined;
   /** Asks all gateways to keep the active feature version. */
   readonly holdsUpgrade?: boolean | undefined;
   /** On TiKV, the direct calls for the ids of other gateways' counters. */

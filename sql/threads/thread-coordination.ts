@@ -28,6 +28,7 @@ export interface ThreadCoordinationOptions {
   readonly address: string;
   readonly featureVersion: number | undefined;
   readonly gatewayId: string;
+  readonly firstThread: string | undefined;
   readonly peers: LinkedPeers;
   readonly sole: SoleThread;
   readonly logger: Logger | undefined;

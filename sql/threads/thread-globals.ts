@@ -29,7 +29,7 @@ function textsOf(values: Iterable<readonly [string, Datum]>): Values {
 export function threadGlobals(
   options: SharedGlobalsOptions,
   peers: LinkedPeers,
-  settings: SettingsSync,
+  settings: Pick<SettingsSync, 'publish'>,
 ): SharedGlobals {
   const { storage, persisted, noteChange } = options;
   /** What the server has started with, and what was assigned since. */

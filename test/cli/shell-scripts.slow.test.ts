@@ -22,7 +22,7 @@ before(async () => {
   directory = await mkdtemp(join(tmpdir(), 'shoal-scripts-'));
   await writeFile(join(directory, 'init.sql'), INIT, 'utf16le');
   const files = ['--init', join(directory, 'init.sql'), '--socket', join(directory, 's.sock')];
-  server = await startServer({ extraArguments: ['--memory', '--port', '0', '--stores', '1', ...files] });
+  server = await startServer({ extraArguments: ['--memory', '--port', '0', ...files] });
 });
 
 after(async () => {

@@ -6,8 +6,7 @@ import { type Connection, createConnection } from 'mysql2/promise';
 import { canMoveSockets } from '../../base/index.ts';
 import { startServer } from '../support/server-process.ts';
 import { eventually } from '../upgrade/followers.ts';
-import { columnOf } from './local-nodes/local-server.ts';
-import { threadConnections } from './thread-connections.ts';
+import { columnOf, threadConnections } from './thread-connections.ts';
 
 async function start(context: TestContext, budgetMb: number) {
   const server = await startServer({

@@ -10,8 +10,7 @@ import { canMoveSockets } from '../../base/index.ts';
 import { type ServerProcess, startServer } from '../support/server-process.ts';
 import { eventually } from '../upgrade/followers.ts';
 import { DashboardClient } from './dashboard/dashboard-client.ts';
-import { columnOf } from './local-nodes/local-server.ts';
-import { threadConnections } from './thread-connections.ts';
+import { columnOf, threadConnections } from './thread-connections.ts';
 
 const THREADS = 4;
 let directory: string;

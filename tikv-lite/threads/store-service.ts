@@ -35,20 +35,29 @@ export interface ThreadStoreService {
   countRecords(table: TableId, at: ReadTs, counted: number | undefined): number | undefined;
 }
 
+function levelEngineOf({ store: { engine: outer } }: StoreNode): LevelEngine {
+  const engine = outer instanceof CachedEngine ? outer.inner : outer;
+  assert(engine instanceof LevelEngine, 'a store that has SQL threads is on disk');
+  return engine;
+}
+
+/** Gives up cache memory, which SQL threads use instead. The range cache loses its contents. */
+export function shrinkCaches(node: StoreNode, rangeCacheBytes: number, blockCacheBytes: number): Promise<void> {
+  const { engine } = node.store;
+  if (engine instanceof CachedEngine) engine.replaceCache(rangeCacheBytes);
+  return levelEngineOf(node).resizeCache(blockCacheBytes);
+}
+
 export class SharedStore {
   readonly #node: StoreNode;
   readonly #publisher: ReadPublisher;
   readonly #owners: TxnOwners;
-  readonly #engine: LevelEngine;
 
   /** The store must be on disk. `logBytes` should hold two of its memtables. */
   constructor(node: StoreNode, timers: Timers, logBytes: number) {
-    const { engine: outer } = node.store;
-    const engine = outer instanceof CachedEngine ? outer.inner : outer;
-    assert(engine instanceof LevelEngine, 'a store that threads share is on disk');
+    const engine = levelEngineOf(node);
     const { concurrency } = node.host;
     this.#node = node;
-    this.#engine = engine;
     this.#owners = new TxnOwners(timers);
     this.#publisher = new ReadPublisher({ engine, timers, logBytes, lockedRanges: () => this.#lockedRanges() });
     concurrency.announcer = this.#publisher;
@@ -58,13 +67,6 @@ export class SharedStore {
 
   get memory(): LogMemory {
     return this.#publisher.memory;
-  }
-
-  /** Gives up cache memory, which the threads use instead. The range cache loses its contents. */
-  shrinkCaches(rangeCacheBytes: number, blockCacheBytes: number): Promise<void> {
-    const { engine } = this.#node.store;
-    if (engine instanceof CachedEngine) engine.replaceCache(rangeCacheBytes);
-    return this.#engine.resizeCache(blockCacheBytes);
   }
 
   /** Serves a thread. Returns the function to call when it has ended, which frees its pins and its locks. */

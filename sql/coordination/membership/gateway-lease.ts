@@ -72,7 +72,8 @@ const TIMER_SLACK_MS = 10;
 const RENEWAL_WAIT_MS = 20_000;
 const RENEWAL_RETRY_MS = 100;
 
-export interface GatewayLeaseOptions extends Pick<GatewayRecord, 'address' | 'holdsUpgrade' | 'sequencer'> {
+export interface GatewayLeaseOptions
+  extends Pick<GatewayRecord, 'address' | 'firstThread' | 'holdsUpgrade' | 'sequencer'> {
   readonly env: Env;
   readonly storage: Storage;
   readonly membership: Membership;
@@ -418,12 +419,13 @@ export class GatewayLease {
 
   #buildGatewayRecord(registeredTs: Ts, nowTs: Ts): GatewayRecord {
     const { schema, settings, explicitLocks } = this.#followers;
-    const { address, hasClients, holdsUpgrade, sequencer } = this.#options;
+    const { address, hasClients, firstThread, holdsUpgrade, sequencer } = this.#options;
     return {
       gatewayId: this.gatewayId,
       serverId: this.#serverId,
       address,
       hasClients: hasClients ? undefined : false,
+      firstThread,
       registeredTs,
       leaseUntil: composeTs(physicalMsOf(nowTs) + SCHEMA_LEASE_MS, 0),
       schemaVersion: schema.version,

@@ -39,6 +39,8 @@ export interface GatewayRecord {
   readonly address: string;
   /** False for a columnar node, which has no client sessions. */
   readonly hasClients?: boolean | undefined;
+  /** On a further SQL thread, the gateway id of the first thread of its process. */
+  readonly firstThread?: string | undefined;
   /** When it registered. A gateway that was evicted registers again with a new timestamp. */
   readonly registeredTs: Ts;
   /** The gateway's commits are at or below this timestamp. After it, other gateways may evict it. */

@@ -6,6 +6,7 @@
 import { chain, type ValueOrPromise } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import type { ClusterCoordination } from '../../coordination/cluster-coordination.ts';
+import type { GatewayRecord } from '../../coordination/membership/gateway-records.ts';
 import type { AnalyzeJob } from '../../schema/statistics/analyze-jobs.ts';
 import { MAX_SLOW_QUERIES_PER_RPC, MAX_STATEMENT_SUMMARIES } from '../monitoring/limits.ts';
 import type { Deadlock } from '../monitoring/locks/deadlock-log.ts';
@@ -68,7 +69,8 @@ type GatewayRequest =
 const GATEWAY_TOPIC = 'gateway';
 
 interface AddressedRequest {
-  readonly to: string;
+  /** Undefined for all threads. */
+  readonly to: string | undefined;
   readonly question: GatewayRequest;
 }
 
@@ -78,53 +80,59 @@ export class ClusterGatewayGroup implements GatewayGroup, HttpPeers {
   readonly httpPeers = this;
   ownHttpPeer: (() => Promise<HttpPeer>) | undefined;
   readonly #cluster: Gateway;
-  readonly #sharesPort: boolean;
+  /** The gateway id of the first thread of this process. */
+  readonly #processId: string;
   readonly #threads: PeerThreads | undefined;
   readonly #local: LocalGatewayServices;
   #lastLocalConnectionId = 0;
 
-  /** With `sharesPort`, clients cannot choose their gateway. */
   constructor(
     cluster: Gateway,
     local: LocalGatewayServices,
-    { sharesPort, threads }: { readonly sharesPort?: boolean | undefined; readonly threads?: PeerThreads | undefined },
+    { threads, firstThread }: { readonly threads?: PeerThreads | undefined; readonly firstThread?: string | undefined },
   ) {
     this.#cluster = cluster;
-    this.#sharesPort = sharesPort === true || threads !== undefined;
+    this.#processId = firstThread ?? this.gatewayId;
     this.#threads = threads;
     this.#local = local;
     cluster.rpc.setDefaultHandler((body) => this.#handleRequest(body as GatewayRequest));
     threads?.answer(GATEWAY_TOPIC, ({ to, question }: AddressedRequest) =>
-      to === this.gatewayId ? chain(this.#handleRequest(question), (reply) => reply ?? null) : undefined,
+      (to ?? this.gatewayId) === this.gatewayId
+        ? chain(this.#handleRequest(question), (reply) => reply ?? null)
+        : undefined,
     );
   }
 
   /** Returns undefined if the gateway does not respond. */
-  #send(to: string, question: GatewayRequest): Promise<unknown> {
-    const request: AddressedRequest = { to, question };
-    return this.#threads?.askAny(GATEWAY_TOPIC, request) ?? this.#cluster.rpc.sendRequest(to, question, RPC_TIMEOUT_MS);
+  #send({ gatewayId: to, firstThread = to }: GatewayRecord, question: GatewayRequest): Promise<unknown> {
+    if (this.#threads === undefined || firstThread !== this.#processId)
+      return this.#cluster.rpc.sendRequest(to, question, RPC_TIMEOUT_MS);
+    return this.#threads.askAny(GATEWAY_TOPIC, { to, question } satisfies AddressedRequest);
   }
 
   get gatewayId(): string {
     return this.#cluster.membership.gatewayId;
   }
 
-  /** Returns a gateway's client address, or undefined if it is no longer registered. */
-  async #addressOf(gatewayId: string): Promise<string | undefined> {
-    return (await this.#cluster.membership.gateways()).find((gateway) => gateway.gatewayId === gatewayId)?.address;
+  /** Returns undefined if the gateway is no longer registered. */
+  async #recordOf(gatewayId: string): Promise<GatewayRecord | undefined> {
+    return (await this.#cluster.membership.gateways()).find((gateway) => gateway.gatewayId === gatewayId);
   }
 
   async locateOwner(owner = this.gatewayId): Promise<{ readonly ownId: string; readonly ownerAddress: string }> {
     const ownId = this.gatewayId;
-    return { ownId, ownerAddress: owner === ownId ? this.#local.address : ((await this.#addressOf(owner)) ?? '') };
+    return {
+      ownId,
+      ownerAddress: owner === ownId ? this.#local.address : ((await this.#recordOf(owner))?.address ?? ''),
+    };
   }
 
   async httpPeerOf(gatewayId: string): Promise<HttpPeer | undefined> {
-    const address = await this.#addressOf(gatewayId);
-    if (address === undefined) return undefined;
+    const gateway = await this.#recordOf(gatewayId);
+    if (gateway === undefined) return undefined;
     const question: GatewayRequest = { kind: 'http-peer' };
-    const peer = await this.#send(gatewayId, question);
-    if (peer === undefined) throw sqlErrors.unknownError(`gateway ${address} did not respond`);
+    const peer = await this.#send(gateway, question);
+    if (peer === undefined) throw sqlErrors.unknownError(`gateway ${gateway.address} did not respond`);
     return (peer as HttpPeer | null) ?? undefined;
   }
 
@@ -150,7 +158,7 @@ export class ClusterGatewayGroup implements GatewayGroup, HttpPeers {
       tag === undefined
         ? { kind: 'kill', connectionId, target }
         : { kind: 'kill-during', id: connectionId, target, tag };
-    const isKilled = await this.#send(gateway.gatewayId, question);
+    const isKilled = await this.#send(gateway, question);
     if (isKilled === undefined) throw sqlErrors.unknownError(`gateway ${gateway.address} did not respond`);
     if (isKilled !== true) throw sqlErrors.noSuchThread(connectionId);
   }
@@ -158,30 +166,37 @@ export class ClusterGatewayGroup implements GatewayGroup, HttpPeers {
   async processes(): Promise<readonly OnInstance<ProcessEntry>[]> {
     const lists = await this.#broadcast<readonly ProcessEntry[]>({ kind: 'processes' });
     return lists
-      .flatMap(([address, list]) => list.map((entry) => ({ ...entry, instance: address })))
+      .flatMap(([{ address }, list]) => list.map((entry) => ({ ...entry, instance: address })))
       .sort((left, right) => left.id - right.id);
   }
 
   processesOnPort(): ValueOrPromise<readonly ProcessEntry[]> {
-    return this.#sharesPort ? this.processes() : processEntries(this.#local.processes);
+    const own = processEntries(this.#local.processes);
+    if (this.#threads === undefined) return own;
+    const request: AddressedRequest = { to: undefined, question: { kind: 'processes' } };
+    return this.#threads
+      .askAll<readonly ProcessEntry[]>(GATEWAY_TOPIC, request)
+      .then((others) => [...own, ...others.flat()].sort((left, right) => left.id - right.id));
   }
 
   async otherProcesses(): Promise<readonly ProcessEntry[]> {
-    return (await this.#broadcast<readonly ProcessEntry[]>({ kind: 'processes' }, false)).flatMap(([, list]) => list);
+    return (await this.#broadcast<readonly ProcessEntry[]>({ kind: 'processes' }, 'others')).flatMap(
+      ([, list]) => list,
+    );
   }
 
   async otherTransactions(options: ReportOptions): Promise<readonly TransactionReport[]> {
-    const lists = await this.#broadcast<readonly TransactionReport[]>({ kind: 'transactions', options }, false);
+    const lists = await this.#broadcast<readonly TransactionReport[]>({ kind: 'transactions', options }, 'others');
     return lists.flatMap(([, list]) => list);
   }
 
   async otherMetadataLocks(): Promise<readonly MetadataLockReport[]> {
-    const lists = await this.#broadcast<readonly MetadataLockReport[]>({ kind: 'metadata-locks' }, false);
+    const lists = await this.#broadcast<readonly MetadataLockReport[]>({ kind: 'metadata-locks' }, 'others');
     return lists.flatMap(([, list]) => list);
   }
 
   async otherDeadlocks(): Promise<readonly Deadlock[]> {
-    return (await this.#broadcast<readonly Deadlock[]>({ kind: 'deadlock' }, false)).flatMap(([, list]) => list);
+    return (await this.#broadcast<readonly Deadlock[]>({ kind: 'deadlock' }, 'others')).flatMap(([, list]) => list);
   }
 
   async replicas(): Promise<readonly RegisteredReplica[]> {
@@ -191,8 +206,8 @@ export class ClusterGatewayGroup implements GatewayGroup, HttpPeers {
   async reports(request?: DetailRequest): Promise<readonly MemberReport[]> {
     const lists = await this.#broadcast<readonly MemberReport[]>({ kind: 'reports', request });
     // Only the first thread reports on the process. The others add the details that they have of their own sessions.
-    const shown = this.#threads === undefined ? lists : lists.filter(([, list]) => list.length > 0);
-    return shown.map(([instance, [report]]) => {
+    const shown = lists.filter(([{ firstThread }, list]) => firstThread === undefined || list.length > 0);
+    return shown.map(([{ address: instance }, [report]]) => {
       const unknown = { statusAddress: '', version: '', startedAtMs: 0, config: {}, load: [] };
       return { ...unknown, ...report, isDown: report === undefined, type: 'tidb', instance };
     });
@@ -204,11 +219,8 @@ export class ClusterGatewayGroup implements GatewayGroup, HttpPeers {
 
   async slowStatements(): Promise<readonly OnInstance<SlowStatement>[]> {
     // Threads share their log.
-    const lists =
-      this.#threads === undefined
-        ? await this.#broadcast<readonly SlowStatement[]>({ kind: 'slow-statements' })
-        : [[this.#local.address, await this.#slowStatements()] as const];
-    return lists.flatMap(([instance, list]) => list.map((entry) => ({ ...entry, instance })));
+    const lists = await this.#broadcast<readonly SlowStatement[]>({ kind: 'slow-statements' }, 'processes');
+    return lists.flatMap(([{ address: instance }, list]) => list.map((entry) => ({ ...entry, instance })));
   }
 
   statementSummaries(): Promise<ClusterList<SummaryReport>> {
@@ -236,15 +248,15 @@ export class ClusterGatewayGroup implements GatewayGroup, HttpPeers {
     ) => Promise<readonly Entry[] | undefined>,
   ): Promise<ClusterList<Entry>> {
     const { membership } = this.#cluster;
-    const send = (gatewayId: string, question: GatewayRequest): unknown => {
-      if (gatewayId === this.gatewayId) return this.#handleRequest(question);
-      return this.#cluster.features.has('gateway-monitoring') ? this.#send(gatewayId, question) : undefined;
+    const send = (gateway: GatewayRecord, question: GatewayRequest): unknown => {
+      if (gateway.gatewayId === this.gatewayId) return this.#handleRequest(question);
+      return this.#cluster.features.has('gateway-monitoring') ? this.#send(gateway, question) : undefined;
     };
     const gateways = (await membership.gateways()).filter(({ hasClients }) => hasClients !== false);
     const lists = await Promise.all(
-      gateways.map(({ gatewayId }) =>
+      gateways.map((gateway) =>
         read(async (question) => {
-          const list = await send(gatewayId, question);
+          const list = await send(gateway, question);
           return Array.isArray(list) ? (list as Entry[]) : undefined;
         }),
       ),
@@ -264,31 +276,32 @@ export class ClusterGatewayGroup implements GatewayGroup, HttpPeers {
   async announceReplica({ uuid, serverId }: ReplicaIdentity, startedTs: bigint | undefined): Promise<void> {
     await this.#broadcast(
       { kind: 'replica-moved', replica: { uuid, serverId }, startedTs: startedTs?.toString() },
-      false,
+      'others',
     );
   }
 
   async resetUsage(counters: 'all' | 'hourly'): Promise<void> {
-    await this.#broadcast({ kind: 'reset-usage', counters }, false);
+    await this.#broadcast({ kind: 'reset-usage', counters }, 'others');
   }
 
   /**
-   * Sends a request to all gateways and returns their lists by address. One that does not respond gives an empty list.
+   * Sends a request to all gateways and returns their lists. One that does not respond gives an empty list.
    */
   async #broadcast<List extends readonly unknown[]>(
     question: GatewayRequest,
-    isForAll = true,
-  ): Promise<(readonly [address: string, list: List])[]> {
+    recipients: 'all' | 'others' | 'processes' = 'all',
+  ): Promise<(readonly [gateway: GatewayRecord, list: List])[]> {
     const isOwn = ({ gatewayId }: { readonly gatewayId: string }): boolean =>
       gatewayId === this.#cluster.membership.gatewayId;
+    const isLeftOut = (gateway: GatewayRecord): boolean =>
+      recipients === 'others' ? isOwn(gateway) : recipients === 'processes' && gateway.firstThread !== undefined;
     const gateways = (await this.#cluster.membership.gateways()).filter(
-      (gateway) => gateway.hasClients !== false && (isForAll || !isOwn(gateway)),
+      (gateway) => gateway.hasClients !== false && !isLeftOut(gateway),
     );
     return Promise.all(
       gateways.map(async (gateway) => {
-        const { gatewayId, address } = gateway;
-        const list = isOwn(gateway) ? await this.#handleRequest(question) : await this.#send(gatewayId, question);
-        return [address, (Array.isArray(list) ? list : []) as unknown as List] as const;
+        const list = isOwn(gateway) ? await this.#handleRequest(question) : await this.#send(gateway, question);
+        return [gateway, (Array.isArray(list) ? list : []) as unknown as List] as const;
       }),
     );
   }

@@ -48,12 +48,8 @@ export interface SessionLayerOptions extends ServerServices {
   readonly isShared?: boolean | undefined;
   /** The host under which the cluster lists this gateway. The default is `bind_address`. */
   readonly advertisedHost?: string | undefined;
-  /** Clients cannot choose their gateway, so the process list covers all gateways. */
-  readonly sharesPort?: boolean | undefined;
   /** Present if another thread writes the statement logs. */
   readonly sharedLogFile?: ServerLogsOptions['sharedFile'];
-  /** Distinguishes gateways that have no MySQL port of their own. */
-  readonly advertisedPort?: number | undefined;
   /** Shoal's own version, with which the version string ends. */
   readonly version: string;
   /** Changes the MySQL version that the database announces. */
@@ -101,9 +97,8 @@ export interface SessionCoordination {
 export function addressOf({
   variables,
   advertisedHost,
-  advertisedPort,
-}: Pick<SessionLayerOptions, 'variables' | 'advertisedHost' | 'advertisedPort'>): string {
-  return `${advertisedHost ?? variables['bind_address'] ?? 'localhost'}:${advertisedPort ?? variables['port'] ?? 0}`;
+}: Pick<SessionLayerOptions, 'variables' | 'advertisedHost'>): string {
+  return `${advertisedHost ?? variables['bind_address'] ?? 'localhost'}:${variables['port'] ?? 0}`;
 }
 
 /** Creates the context, which loads the accounts and persisted variables. */

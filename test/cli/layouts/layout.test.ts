@@ -4,14 +4,7 @@ import assert from 'node:assert/strict';
 import { dirname } from 'node:path/posix';
 import { test } from 'node:test';
 import { MemoryDisk } from '../../../base/index.ts';
-import {
-  beginConversion,
-  cancelConversion,
-  eraseLocalNode,
-  finishBinlogMove,
-  readLayout,
-  serverDirectories,
-} from '../../../cli/data-directory/layout.ts';
+import { eraseLocalNode, finishBinlogMove, readLayout, serverDirectories } from '../../../cli/data-directory/layout.ts';
 
 const RECORD = '{"format":1,"stores":2,"sharesPort":true,"isInCluster":false}';
 
@@ -37,7 +30,7 @@ test('the marker files tell the layouts apart', async () => {
     [{ LOCAL_NODES: RECORD.replace('false', 'true'), NODE: '' }, 'node', 1],
   ] as const) {
     const layout = await readLayout(await diskWith(files), '/d');
-    assert.deepEqual([layout.kind, layout.topology.nodes], [kind, nodes], JSON.stringify(files));
+    assert.deepEqual([layout.kind, layout.localNodes?.count ?? 1], [kind, nodes], JSON.stringify(files));
   }
 });
 
@@ -58,17 +51,6 @@ test('a move of the binlog that an earlier release has begun is completed', asyn
   await finishBinlogMove(disk, serverDirectories(await readLayout(disk, '/d')));
   assert.deepEqual(await disk.list('/d'), ['STORES', 'log']);
   assert.deepEqual(await disk.list('/d/log'), ['binlog', 'binlog-verdicts.json']);
-});
-
-test('a conversion takes effect when PD becomes a member, and leaves no trace before that', async () => {
-  const disk = await diskWith({ 'pd/cluster': '' });
-  await beginConversion(disk, '/d');
-  await cancelConversion(disk, await readLayout(disk, '/d'));
-  assert.deepEqual(await disk.list('/d'), ['pd']);
-  await beginConversion(disk, '/d');
-  await disk.replaceFile('/d/pd/member', Buffer.from(''));
-  await cancelConversion(disk, await readLayout(disk, '/d'));
-  assert.equal((await readLayout(disk, '/d')).kind, 'local-nodes');
 });
 
 test('erasing a local node keeps only its statement logs', async () => {

@@ -1,5 +1,5 @@
 /**
- * `node dist/test/cli/layouts/record-layouts.js COMMIT CHECKOUT`: writes a data directory of each layout into the folder
+ * `node dist/test/cli/layouts/record-layouts.js COMMIT CHECKOUT [NAME…]`: writes a data directory of each layout into the folder
  * `COMMIT`, with the version that is built in CHECKOUT. Each has the table of `fillTable`.
  */
 
@@ -12,7 +12,7 @@ import { eventually } from '../../upgrade/followers.ts';
 import { Site } from '../node/node-sites.ts';
 import { FIXTURES, fillTable, RECORDED_PORT, spreadRegions, startSeparateRoles } from './stored-layouts.ts';
 
-const [commit = '', checkout] = process.argv.slice(2);
+const [commit = '', checkout, ...names] = process.argv.slice(2);
 if (checkout === undefined) throw new Error('usage: record-layouts.js COMMIT CHECKOUT');
 const parent = await mkdtemp(join(tmpdir(), 'shoal-layouts-'));
 
@@ -58,9 +58,13 @@ async function recordSeparateRoles(name: string): Promise<void> {
   await save(name, site);
 }
 
-await recordSeparateRoles('separate-roles');
-await recordServer('single-server', []);
-await recordServer('cores', ['--cores', '2']);
-await recordSurvivor('node', []);
-await recordSurvivor('machine', ['--cores', '2']);
+const LAYOUTS: Readonly<Record<string, (name: string) => Promise<void>>> = {
+  'separate-roles': recordSeparateRoles,
+  'single-server': (name) => recordServer(name, []),
+  cores: (name) => recordServer(name, ['--cores', '2']),
+  'four-cores': (name) => recordServer(name, ['--cores', '4']),
+  node: (name) => recordSurvivor(name, []),
+  machine: (name) => recordSurvivor(name, ['--cores', '2']),
+};
+for (const name of names.length > 0 ? names : Object.keys(LAYOUTS)) await LAYOUTS[name]?.(name);
 await rm(parent, { recursive: true });

@@ -1,7 +1,7 @@
 /** The recorded data directories: how they were written, and what they hold. */
 
 import assert from 'node:assert/strict';
-import { rm } from 'node:fs/promises';
+import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import type { RegionResponse, StoreResponse } from '../../../pd/index.ts';
@@ -71,11 +71,11 @@ export async function startSeparateRoles(site: Site, checkout?: string): Promise
 /** Only the first ports of a process are consecutive, so its tests run one after the other on the same ones. */
 let ports: Promise<number[]> | undefined;
 
-/** Unpacks a directory of 0.18.0. It is removed after the test, and its logs are printed. */
-export async function openFixture(context: TestContext, name: string): Promise<Site> {
+/** Unpacks a directory, by default of 0.18.0. It is removed after the test, and its logs are printed. */
+export async function openFixture(context: TestContext, name: string, release = '9bf300b7f'): Promise<Site> {
   ports ??= freePorts(100);
   const [port = 0] = await ports;
-  const site = new Site(await unpackDirectory(join(FIXTURES, '9bf300b7f', name)), [port + 30, port, 0]);
+  const site = new Site(await unpackDirectory(join(FIXTURES, release, name)), [port + 30, port, 0]);
   context.after(async () => {
     for (const run of site.runs.toReversed()) await run.end('SIGTERM');
     for (const { output } of site.runs) process.stderr.write(output);
@@ -96,11 +96,13 @@ export async function assertIntact(site: Site): Promise<void> {
   assert.match(JSON.stringify(events), /CREATE DATABASE/);
 }
 
-/** Starts the server, checks its data, and returns its number of stores. */
-export async function storesAfterStart(site: Site, ...flags: readonly string[]): Promise<number> {
-  await site.server(flags).ready();
-  await assertIntact(site);
-  const stores = await site.column("SELECT 1 FROM information_schema.tikv_store_status WHERE store_state_name = 'Up'");
+/** Stops the server, and checks that nothing of local nodes is left. */
+export async function assertSingleServer(site: Site): Promise<void> {
   assert.equal(await site.end('SIGTERM'), 0);
-  return stores.length;
+  const names = await readdir(site.directory, { recursive: true });
+  const ofNodes = /^(NODE|LOCAL_NODES|STORES|store-\d+.(kv|raft|STORE)|pd.(member|journal.*)|log.binlog)$/;
+  assert.deepEqual(
+    names.filter((name) => ofNodes.test(name)),
+    [],
+  );
 }
