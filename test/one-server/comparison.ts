@@ -1,49 +1,37 @@
-/** Runs each statement on the single server and on a node of the cluster, and requires the same outcome. */
+/** Runs each statement on the single server and on one of several nodes or threads, and requires the same outcome. */
 
 import assert from 'node:assert/strict';
 import { defined, SeededRandom } from '../../base/index.ts';
-import { fullIdSeries } from '../../sql/coordination/ids/id-series.ts';
-import type { ClientSession, SqlLayer } from '../../sql/index.ts';
-import { allTables } from '../../sql/schema/catalog/catalog-snapshot.ts';
-import { binlogLines, connect, type Deployment, LIMIT_MS, outcomeOf } from './deployment.ts';
-import { SingleServer } from './single-server.ts';
-import { NODES, type Shape, ThreeNodes } from './three-nodes.ts';
+import { type Deployment, LIMIT_MS, outcomeOf, type Session, type Spread } from './deployment.ts';
 
-/** A sequencer's reserve has an absolute limit, and one relative to the column's range. */
-const MAX_RESERVE = 1000n;
-const RANGE_PER_RESERVED_ID = 256n;
-/** The ids that a failed statement of the workload has returned are lost together with the reserve. */
-const MAX_RETURNED_IDS = 40n;
 const POLL_MS = 500;
 
 /** The same session on both deployments. */
 export interface Client {
   readonly name: string;
   readonly node: number;
-  readonly layer: SqlLayer;
-  readonly sessions: ReadonlyMap<Deployment, ClientSession>;
+  readonly incarnation: object;
+  readonly sessions: ReadonlyMap<Deployment, Session>;
 }
 
-export function sessionOn(deployment: Deployment, { sessions }: Client): ClientSession {
+export function sessionOn(deployment: Deployment, { sessions }: Client): Session {
   return defined(sessions.get(deployment), 'a client is connected to both deployments');
 }
 
-export class Comparison {
+export class Comparison<Single extends Deployment = Deployment, Many extends Spread = Spread> {
   readonly random: SeededRandom;
-  readonly single: SingleServer;
-  readonly cluster: ThreeNodes;
+  readonly single: Single;
+  readonly cluster: Many;
   readonly history: string[] = [];
   /** The numbers of compared outcomes, and of the errors among them. */
   readonly counts = { compared: 0, errors: 0 };
   readonly #clients = new Map<string, Client>();
-  /** The PD leader when the counters were last aligned. */
-  #pdLeader: unknown;
   #lastNumber = 0;
 
-  constructor(seed: number, shape: Shape) {
+  constructor(seed: number, single: Single, cluster: Many) {
     this.random = new SeededRandom(seed);
-    this.single = new SingleServer(seed);
-    this.cluster = new ThreeNodes(seed, shape);
+    this.single = single;
+    this.cluster = cluster;
   }
 
   pick<T>(choices: readonly T[]): T {
@@ -55,18 +43,18 @@ export class Comparison {
   }
 
   note(text: string): void {
-    this.history.push(`${Math.round(this.cluster.world.nowMs)} ms: ${text}`);
+    this.history.push(`${Math.round(this.cluster.nowMs)} ms: ${text}`);
   }
 
   /** Returns a session that stays open for as long as its node runs. Sessions with different slots can run at once. */
   async client(user = 'root', slot = 0, node = this.pick(this.cluster.available)): Promise<Client> {
     const name = `${user}#${slot} on node ${node}`;
-    const layer = this.cluster.layer(node);
+    const incarnation = this.cluster.incarnation(node);
     const known = this.#clients.get(name);
-    if (known?.layer === layer) return known;
-    const sessions = new Map<Deployment, ClientSession>();
-    for (const on of [this.single, this.cluster]) sessions.set(on, await on.settle(connect(on.layer(node), user)));
-    const client = { name, node, layer, sessions };
+    if (known?.incarnation === incarnation) return known;
+    const sessions = new Map<Deployment, Session>();
+    for (const on of [this.single, this.cluster]) sessions.set(on, await on.settle(on.connect(node, user)));
+    const client = { name, node, incarnation, sessions };
     this.#clients.set(name, client);
     return client;
   }
@@ -78,7 +66,6 @@ export class Comparison {
 
   /** Runs `observe` on both deployments, and returns its result if they agree. */
   async compare(what: string, observe: (on: Deployment) => Promise<string>): Promise<string> {
-    if (this.cluster.world.pd.driver !== this.#pdLeader) await this.alignIdCounters();
     this.note(what);
     const [expected, actual] = [await observe(this.single), await observe(this.cluster)];
     assert.ok(actual === expected, `${what}\n  one server:  ${expected}\n  the cluster: ${actual}`);
@@ -109,37 +96,9 @@ export class Comparison {
     assert.equal(outcome, '1', sql);
   }
 
-  /** The loss of a sequencer may leave small gaps in the ids. This checks their size, and repeats them on the server. */
-  async alignIdCounters(): Promise<void> {
-    const { single, cluster } = this;
-    const [own, shared] = [single.layer().catalog, cluster.layer(cluster.available[0] ?? 0).catalog];
-    await cluster.settle(Promise.resolve(shared.storage.currentTs()));
-    for (const table of allTables(own.snapshot().databases)) {
-      const column = table.columns.find(({ autoIncrement }) => autoIncrement);
-      if (column === undefined || (table.options['auto_id_cache'] ?? '1') !== '1') continue;
-      const database = own.snapshot().databaseOf(table)?.info.name ?? '';
-      const twin = defined(shared.snapshot().table(database, table.name), 'both have the same tables');
-      // A gateway that has failed loses its counters only when another one asks for them.
-      if (cluster.shape === 'tikv' && cluster.available.length < NODES.length)
-        await cluster.settle(shared.ids.release(twin));
-      const expected = await single.settle(Promise.resolve(own.ids.peek(table)));
-      const actual = await cluster.settle(Promise.resolve(shared.ids.peek(twin)));
-      if (actual === expected) continue;
-      this.note(`the next id of ${table.name} is ${actual} instead of ${expected}`);
-      const gap = actual - expected;
-      const reserve = gap - MAX_RETURNED_IDS;
-      assert.ok(
-        gap > 0n && reserve <= MAX_RESERVE && reserve <= fullIdSeries(column.type).max / RANGE_PER_RESERVED_ID,
-        `a gap of ${gap} ids in ${table.name}`,
-      );
-      await single.settle(Promise.resolve(own.ids.advancePast(table, actual - 1n)));
-    }
-    this.#pdLeader = cluster.world.pd.driver;
-  }
-
   async compareBinlogs(): Promise<void> {
-    const expected = await this.single.settle(binlogLines(this.single.binlog));
+    const expected = await this.single.settle(this.single.binlogLines());
     assert.ok(expected.length > 0);
-    assert.deepEqual(await this.cluster.settle(binlogLines(this.cluster.binlog)), expected);
+    assert.deepEqual(await this.cluster.settle(this.cluster.binlogLines()), expected);
   }
 }

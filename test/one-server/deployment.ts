@@ -1,4 +1,4 @@
-/** What the comparison needs from a simulated server or cluster, and its client connections. */
+/** What the comparison needs from a server or a cluster, and its client connections. */
 
 import type { Timers } from '../../base/index.ts';
 import {
@@ -22,14 +22,33 @@ export const LIMIT_MS = 120_000;
 /** The server from which the explicit GTIDs come. */
 export const FOREIGN_UUID = 'aaaaaaaa-aaaa-aaaa-aaaa-aaaaaaaaaaaa';
 
+export type Session = Pick<ClientSession, 'query' | 'close'>;
+
 export interface Deployment {
-  readonly binlog: BinlogNode;
   /** A single server stands for every node. */
-  layer(node: number): SqlLayer;
+  connect(node: number, user: string): Promise<Session>;
+  /** Lets time pass until the session is in this stage, and returns whether it is. */
+  untilWaiting(session: Session, stage: string): Promise<boolean>;
+  binlogLines(): Promise<readonly string[]>;
   timers(node: number): Timers;
   /** Lets virtual time pass until `done` holds, and returns whether it does. */
   run(limitMs: number, done?: () => boolean): Promise<boolean>;
   settle<T>(pending: Promise<T>): Promise<T>;
+}
+
+/** Several nodes, or the threads of one server. */
+export interface Spread extends Deployment {
+  /** The nodes that accept statements. */
+  readonly available: readonly number[];
+  readonly nowMs: number;
+  /** It changes when the node restarts. */
+  incarnation(node: number): object;
+  /** Returns the value of a global variable on each available node. */
+  globalNumbers(name: string): Promise<readonly number[]>;
+}
+
+export function untilStage(on: Deployment, session: Session, stage: string): Promise<boolean> {
+  return on.run(LIMIT_MS, () => (session as ClientSession).session.process.stage() === stage);
 }
 
 const CLIENT_LOCAL_FILES = 128;
@@ -53,7 +72,7 @@ export function connect({ sessions }: SqlLayer, user: string): Promise<ClientSes
 }
 
 /** Returns the rows, the OK packet or the error of a statement as text. */
-export async function outcomeOf(session: ClientSession, sql: string): Promise<string> {
+export async function outcomeOf(session: Session, sql: string): Promise<string> {
   try {
     const { resultColumns, resultRows, okResult } = await query(session, sql);
     if (resultColumns.length === 0)
@@ -66,11 +85,13 @@ export async function outcomeOf(session: ClientSession, sql: string): Promise<st
   }
 }
 
-/** Returns a line for each GTID, statement and row in the binlog. It leaves out the server's UUID and the column `at`. */
-export async function binlogLines(binlog: BinlogNode): Promise<readonly string[]> {
-  const lines: string[] = [];
-  const tables = new Map<number, MappedTable>();
-  const send = (bytes: Uint8Array): undefined => {
+/** A line for each GTID, statement and row in a binlog. It leaves out the server's UUID and the column `at`. */
+export class BinlogLines {
+  readonly all: string[] = [];
+  readonly #tables = new Map<number, MappedTable>();
+
+  readonly add = (bytes: Uint8Array): undefined => {
+    const [lines, tables] = [this.all, this.#tables];
     for (const { type, body, flags } of readEvents(Buffer.from(bytes), 0)) {
       if (type === EVENT.gtid) {
         const { source, number } = readGtid(type, body);
@@ -85,10 +106,14 @@ export async function binlogLines(binlog: BinlogNode): Promise<readonly string[]
       }
     }
   };
+}
+
+export async function binlogLines(binlog: BinlogNode): Promise<readonly string[]> {
+  const lines = new BinlogLines();
   const start = { file: 'binlog.000001', position: MAGIC.length, gtids: undefined };
   await binlog.dump(
     { ...start, waits: false, checksum: 'CRC32', heartbeatMs: 0 },
-    { send, isGone: false, onDisconnect: () => undefined },
+    { send: lines.add, isGone: false, onDisconnect: () => undefined },
   );
-  return lines;
+  return lines.all;
 }

@@ -1,18 +1,18 @@
 /** The faults of the cluster. They begin between statements, so that every statement has a definite outcome. */
 
-import type { Comparison } from './comparison.ts';
+import type { NodesComparison } from './nodes-comparison.ts';
 import { dataStatement } from './statements.ts';
-import { changeSetting, observeAll, STEPS, type Step } from './steps.ts';
+import { changeSetting, observeAll, STEPS } from './steps.ts';
 import { NODES } from './three-nodes.ts';
 
 const WRONG_CLOCK_MS = 2 * 3_600_000;
 
-async function someSteps(run: Comparison): Promise<void> {
+async function someSteps(run: NodesComparison): Promise<void> {
   for (let count = run.random.below(3); count >= 0; count--) await run.pick(STEPS)(run);
 }
 
 /** The sessions of the paused node stay open, and run statements at the moment at which it resumes. */
-async function pauseNode(run: Comparison): Promise<void> {
+async function pauseNode(run: NodesComparison): Promise<void> {
   const node = run.pick(NODES);
   const client = await run.client(run.pick(['root', 'app']), 0, node);
   const isFenced = run.pick([true, false]);
@@ -30,7 +30,7 @@ async function pauseNode(run: Comparison): Promise<void> {
   if (isFenced) await run.run(await run.client(), 'SET GLOBAL read_only = OFF');
 }
 
-async function restartNode(run: Comparison): Promise<void> {
+async function restartNode(run: NodesComparison): Promise<void> {
   const { cluster } = run;
   const [node, isClean] = [run.pick(NODES), run.pick([true, false])];
   run.note(`node ${node} ${isClean ? 'stops' : 'is killed'}`);
@@ -43,7 +43,7 @@ async function restartNode(run: Comparison): Promise<void> {
 }
 
 /** Only persisted variables survive this, so the single server restarts too. */
-async function restartAll(run: Comparison): Promise<void> {
+async function restartAll(run: NodesComparison): Promise<void> {
   const { cluster, single } = run;
   await run.run(await run.client(), run.pick(['RESET PERSIST', 'SET PERSIST_ONLY wait_timeout = 3000']));
   run.note('all nodes are killed');
@@ -55,7 +55,7 @@ async function restartAll(run: Comparison): Promise<void> {
 }
 
 /** Without a majority of PD members, only a clock that is ahead can be recognized as wrong. */
-async function shiftClock(run: Comparison): Promise<void> {
+async function shiftClock(run: NodesComparison): Promise<void> {
   const node = run.pick(NODES);
   const byMs = WRONG_CLOCK_MS * (run.cluster.shape === 'nodes' ? run.pick([1, -1]) : 1);
   run.note(`the clock of node ${node} jumps by ${byMs} ms`);
@@ -67,7 +67,7 @@ async function shiftClock(run: Comparison): Promise<void> {
   run.cluster.machine(node).jumpClock(-byMs);
 }
 
-export const FAULTS: readonly Step[] = [
+export const FAULTS: readonly ((run: NodesComparison) => Promise<void>)[] = [
   pauseNode,
   pauseNode,
   restartNode,

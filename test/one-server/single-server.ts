@@ -1,12 +1,11 @@
 /** The reference: one simulated server without faults, in a world of its own. */
 
 import { defined, type Timers } from '../../base/index.ts';
-import type { BinlogNode } from '../../binlog/index.ts';
 import type { SqlLayer } from '../../sql/index.ts';
 import { bootServer, type ServerLife, type ServerOptions } from '../simulation/binlog/server-process.ts';
 import { SimulatedWorld } from '../simulation/env/index.ts';
 import { CrashableEngine } from '../tikv-lite/kv/crashable-engine.ts';
-import { type Deployment, LIMIT_MS } from './deployment.ts';
+import { binlogLines, connect, type Deployment, LIMIT_MS, type Session, untilStage } from './deployment.ts';
 
 export class SingleServer implements Deployment {
   readonly #world: SimulatedWorld;
@@ -29,8 +28,16 @@ export class SingleServer implements Deployment {
     this.#life = await this.settle(bootServer(this.#options));
   }
 
-  get binlog(): BinlogNode {
-    return defined(this.#life?.nodes.get('binlog-a'), 'the server runs');
+  connect(_: number, user: string): Promise<Session> {
+    return connect(this.layer(), user);
+  }
+
+  untilWaiting(session: Session, stage: string): Promise<boolean> {
+    return untilStage(this, session, stage);
+  }
+
+  binlogLines(): Promise<readonly string[]> {
+    return binlogLines(defined(this.#life?.nodes.get('binlog-a'), 'the server runs'));
   }
 
   layer(): SqlLayer {

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { type Client, type Comparison, sessionOn } from './comparison.ts';
-import { FOREIGN_UUID, LIMIT_MS, outcomeOf } from './deployment.ts';
+import { FOREIGN_UUID, outcomeOf } from './deployment.ts';
 import { generateBesideExplicitIds, runForms, runFormsBesideInserts } from './form-steps.ts';
 import {
   dataStatement,
@@ -78,8 +78,7 @@ async function raceInserts(run: Comparison): Promise<void> {
 
 async function raceGlobals(run: Comparison): Promise<void> {
   await race(run, () => [`SET GLOBAL net_read_timeout = ${100 + run.newNumber()}`]);
-  const { cluster } = run;
-  const values = cluster.available.map((node) => cluster.layer(node).context.globals.number('net_read_timeout'));
+  const values = await run.cluster.globalNumbers('net_read_timeout');
   assert.equal(new Set(values).size, 1, `the nodes have different values: ${values}`);
 }
 
@@ -139,8 +138,7 @@ async function queueBehindTableLock(run: Comparison): Promise<void> {
             Promise.resolve(''),
           ),
         );
-        const isWaiting = (): boolean => session.session.process.stage() === 'Waiting for table metadata lock';
-        assert.ok(await on.run(LIMIT_MS, isWaiting), `${client.name} does not wait`);
+        assert.ok(await on.untilWaiting(session, 'Waiting for table metadata lock'), `${client.name} does not wait`);
       }
       await on.run(heldMs);
       running.push(outcomeOf(sessionOn(on, holder), 'UNLOCK TABLES'));

@@ -2,18 +2,17 @@
 
 import assert from 'node:assert/strict';
 import { defined, type Timers } from '../../base/index.ts';
-import type { BinlogNode } from '../../binlog/index.ts';
 import type { SqlLayer } from '../../sql/index.ts';
 import { GatewayProcess } from '../simulation/binlog/gateway-process.ts';
 import { NodeProcess } from '../simulation/binlog/node-process.ts';
 import { ClusterWorld } from '../simulation/cluster/world.ts';
 import type { SimulatedMachine } from '../simulation/env/index.ts';
-import { type Deployment, LIMIT_MS } from './deployment.ts';
+import { binlogLines, connect, LIMIT_MS, type Session, type Spread, untilStage } from './deployment.ts';
 
 export const NODES: readonly number[] = [0, 1, 2];
 export type Shape = 'nodes' | 'roles' | 'tikv';
 
-export class ThreeNodes implements Deployment {
+export class ThreeNodes implements Spread {
   readonly shape: Shape;
   readonly world: ClusterWorld;
   readonly #binlog: NodeProcess;
@@ -56,13 +55,32 @@ export class ThreeNodes implements Deployment {
     assert.ok(await this.run(LIMIT_MS, () => this.#gateways.every(({ life }) => life)), 'a node does not start');
   }
 
-  /** The nodes that accept statements. */
   get available(): readonly number[] {
     return NODES.filter((node) => this.#gateway(node).life !== undefined && !this.machine(node).events.isFrozen);
   }
 
-  get binlog(): BinlogNode {
-    return defined(this.#binlog.node, 'the binlog node runs');
+  get nowMs(): number {
+    return this.world.nowMs;
+  }
+
+  incarnation(node: number): object {
+    return this.layer(node);
+  }
+
+  connect(node: number, user: string): Promise<Session> {
+    return connect(this.layer(node), user);
+  }
+
+  untilWaiting(session: Session, stage: string): Promise<boolean> {
+    return untilStage(this, session, stage);
+  }
+
+  async globalNumbers(name: string): Promise<readonly number[]> {
+    return this.available.map((node) => this.layer(node).context.globals.number(name));
+  }
+
+  binlogLines(): Promise<readonly string[]> {
+    return binlogLines(defined(this.#binlog.node, 'the binlog node runs'));
   }
 
   layer(node: number): SqlLayer {

@@ -25,7 +25,7 @@ export function openSession({ sessions }: SqlLayer, id: number): ClientSession {
 }
 
 /** Throws SqlError. */
-export async function query(session: ClientSession, text: string): Promise<CapturingWriter> {
+export async function query(session: Pick<ClientSession, 'query'>, text: string): Promise<CapturingWriter> {
   const writer = new CapturingWriter();
   await session.query(Buffer.from(text), writer);
   return writer;

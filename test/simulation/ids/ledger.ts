@@ -16,8 +16,10 @@ const ER_NO_SUCH_TABLE = 1146;
 /** Explicit ids are so far apart that no generated one reaches them first. */
 const EXPLICIT_ID_STEP = 50_021;
 
+type Session = Pick<ClientSession, 'query'>;
+
 export interface Inserter {
-  readonly session: ClientSession;
+  readonly session: Session;
   readonly random: SeededRandom;
   /** Lets some virtual time pass. */
   pause(): Promise<void>;
@@ -72,7 +74,7 @@ export class Ledger {
     for (const [i, n] of numbers.entries()) this.#acknowledge(n, isSelected && i > 0 ? undefined : first + i);
   }
 
-  async #insertExplicitIds(session: ClientSession, numbers: readonly number[]): Promise<void> {
+  async #insertExplicitIds(session: Session, numbers: readonly number[]): Promise<void> {
     const base = Math.max(this.#highestId, this.#lastExplicitId);
     const rows = numbers.map((n, i) => [base + (i + 1) * EXPLICIT_ID_STEP, n] as const);
     this.#lastExplicitId = base + numbers.length * EXPLICIT_ID_STEP;
@@ -86,7 +88,7 @@ export class Ledger {
   }
 
   /** Compares the table `w.t` with the acknowledged rows. */
-  async verify(session: ClientSession): Promise<void> {
+  async verify(session: Session): Promise<void> {
     const { resultRows } = await query(session, 'SELECT n, id FROM w.t WHERE n > 0');
     const stored = new Map(resultRows.map(([n, id]) => [Number(n), Number(id)]));
     check(stored.size === resultRows.length, () => 'a row was inserted twice');
@@ -103,7 +105,7 @@ export class Ledger {
 }
 
 /** Returns the first generated id. Throws 1146 if the table has none of its names. */
-async function insertUnderAnyName(session: ClientSession, verb: string, rest: string): Promise<number> {
+async function insertUnderAnyName(session: Session, verb: string, rest: string): Promise<number> {
   let missing: unknown;
   for (const name of TABLE_NAMES) {
     try {
