@@ -1,22 +1,28 @@
 /**
- * `npm run bench -- cores [--cores 2,8] [--warm-up 20] [--seconds 5] [--rounds 3] [--only oltp_read_write,…] [--peer URL]`
+ * `npm run bench -- cores [--workload sysbench|tpcc|helpdesk] [--cores 2,8] [--node] [--rows 100000] [--cache-mb N]
+ *   [--warm-up 20] [--seconds 5] [--rounds 3] [--only oltp_read_write,…] [--checkout DIRECTORY] [--peer URL]`
  *
- * Runs sysbench with 32 clients on 100,000 cached rows: against Shoal with one core and with each `--cores`, and against
- * MySQL, in turns. A machine with few cores cannot show the throughput of many. So the capacity is an estimate: the CPU
- * time per transaction of the busiest thread with one core, divided by that with more. It cannot see contention.
+ * Runs a workload against Shoal with one core and with each `--cores`, and against MySQL, in turns. A machine with few cores
+ * cannot show the throughput of many. So the capacity is an estimate: the CPU time per transaction of the busiest thread with
+ * one core, divided by that with more. It cannot see contention.
  *
- * Each thread compiles its own code, so the warm-up grows with the square root of the number of cores.
+ * Each thread compiles its own code, so the warm-up grows with the square root of the number of cores. `--node` runs each
+ * server as a cluster of one node. `--checkout` adds another built version of Shoal, with the last number of cores.
  */
 
 import { parseArgs } from 'node:util';
+import { freePorts } from '../../test/support/free-ports.ts';
 import { type ServerProcess, startServer } from '../../test/support/server-process.ts';
+import { equalCaches } from './cache-size.ts';
+import { openWorkload } from './core-workloads.ts';
 import { cpuMicros, residentMb, threadMicros } from './cpu-time.ts';
 import { openPeer } from './peer.ts';
 import { untilAtRest } from './rest.ts';
 import { median } from './side-by-side.ts';
-import { analyze, type Load, prepare, run, type Target } from './sysbench.ts';
+import type { Target } from './sysbench.ts';
 
-const LOAD = { threads: 32, tableSize: 100_000, preparedStatements: true, isUniform: true };
+/** Up to 0.19, `--cores` needs so many ports. */
+const PORTS_PER_SERVER = 100;
 
 /** CPU microseconds per transaction. */
 interface Cost {
@@ -24,21 +30,24 @@ interface Cost {
   readonly busiest: number;
 }
 
-async function costOf(script: string, target: Target, load: Load): Promise<Cost> {
+/** Returns the number of transactions. */
+type Run = (target: Target) => Promise<number>;
+
+async function costOf(target: Target, run: Run): Promise<Cost> {
   await untilAtRest(target.pid);
   const [before, totalBefore = 0] = [threadMicros(target.pid), cpuMicros(target.pid)];
-  const { transactions } = await run(script, target, load);
+  const transactions = await run(target);
   const used = [...threadMicros(target.pid)].map(([id, micros]) => (micros - (before.get(id) ?? 0)) / transactions);
   // MySQL's threads end with their connections, so the total is that of the process.
   return { total: ((cpuMicros(target.pid) ?? 0) - totalBefore) / transactions, busiest: Math.max(...used) };
 }
 
 /** The first target has one core, and the last is the peer. */
-async function compare(script: string, targets: readonly Target[], load: Load, rounds: number): Promise<void> {
+async function compare(script: string, targets: readonly Target[], run: Run, rounds: number): Promise<void> {
   const costs = targets.map((): Cost[] => []);
-  for (const target of targets) await run(script, target, load);
+  for (const target of targets) await run(target);
   for (let round = 0; round < rounds; round++)
-    for (const [at, target] of targets.entries()) costs[at]!.push(await costOf(script, target, load));
+    for (const [at, target] of targets.entries()) costs[at]!.push(await costOf(target, run));
   const ratio = (one: number, other: number, kind: keyof Cost): string =>
     median(costs.at(one)!.map((cost, round) => cost[kind] / costs.at(other)![round]![kind])).toFixed(2);
   for (const [at, { name }] of targets.slice(0, -1).entries())
@@ -48,38 +57,56 @@ async function compare(script: string, targets: readonly Target[], load: Load, r
     );
 }
 
+const OPTIONS = {
+  workload: { type: 'string', default: 'sysbench' },
+  cores: { type: 'string', default: '2,8' },
+  node: { type: 'boolean', default: false },
+  rows: { type: 'string', default: '100000' },
+  'cache-mb': { type: 'string' },
+  'warm-up': { type: 'string', default: '20' },
+  seconds: { type: 'string', default: '5' },
+  rounds: { type: 'string', default: '3' },
+  only: { type: 'string' },
+  checkout: { type: 'string' },
+  peer: { type: 'string' },
+} as const;
+
 export async function runCores(argv: readonly string[]): Promise<number> {
-  const { values: flags } = parseArgs({
-    args: [...argv],
-    options: {
-      cores: { type: 'string', default: '2,8' },
-      'warm-up': { type: 'string', default: '20' },
-      seconds: { type: 'string', default: '5' },
-      rounds: { type: 'string', default: '3' },
-      only: { type: 'string', default: 'oltp_point_select,oltp_read_only,oltp_read_write' },
-      peer: { type: 'string' },
-    },
-  });
-  const load: Load = { ...LOAD, seconds: Number(flags.seconds) };
-  const fill = async (target: Target, cores: number): Promise<Target> => {
-    await prepare(target, load);
-    await analyze(target);
-    await run('oltp_read_write', target, { ...load, seconds: Math.ceil(Number(flags['warm-up']) * Math.sqrt(cores)) });
+  const { values: flags } = parseArgs({ args: [...argv], options: OPTIONS });
+  const workload = await openWorkload(flags.workload, Number(flags.rows));
+  const scripts = flags.only?.split(',') ?? workload.scripts;
+  const fill = async (target: Target, warmUp: number): Promise<Target> => {
+    await workload.load(target);
+    await workload.run(scripts.at(-1)!, target, Math.ceil(Number(flags['warm-up']) * warmUp));
     return target;
   };
-  const peer = await openPeer(flags.peer);
+  const { environment, peerOptions } = equalCaches(
+    flags['cache-mb'] === undefined ? undefined : Number(flags['cache-mb']),
+  );
   const servers: ServerProcess[] = [];
+  const start = async (cores: string, checkout?: string): Promise<Target> => {
+    const [sqlPort = 0] = checkout === undefined ? [] : await freePorts(PORTS_PER_SERVER);
+    const node = flags.node ? ['--addr', `127.0.0.1:${(await freePorts(1))[0]}`] : [];
+    const server = await startServer({ sqlPort, extraArguments: ['--cores', cores, ...node], environment, checkout });
+    servers.push(server);
+    const name = `${checkout ?? ''} --cores ${cores}`.trim();
+    console.log(`${name}: ${residentMb(server.child.pid ?? 0)?.toFixed(0)} MB resident when idle`);
+    return fill({ name, host: server.host, port: server.sqlPort, pid: server.child.pid }, Math.sqrt(Number(cores)));
+  };
+  const peer = await openPeer(flags.peer, peerOptions);
   try {
+    const counts = ['1', ...flags.cores.split(',').filter(Boolean)];
     const targets: Target[] = [];
-    for (const cores of ['1', ...flags.cores.split(',')]) {
-      const server = await startServer({ extraArguments: ['--cores', cores] });
-      const target = { name: `--cores ${cores}`, host: server.host, port: server.sqlPort, pid: server.child.pid };
-      servers.push(server);
-      console.log(`${target.name}: ${residentMb(target.pid ?? 0)?.toFixed(0)} MB resident when idle`);
-      targets.push(await fill(target, Number(cores)));
-    }
-    targets.push(await fill(peer, 1));
-    for (const script of flags.only.split(',')) await compare(script, targets, load, Number(flags.rounds));
+    for (const cores of counts) targets.push(await start(cores));
+    if (flags.checkout !== undefined) targets.push(await start(counts.at(-1)!, flags.checkout));
+    targets.push(await fill(peer, 1 / 4));
+    for (const script of scripts)
+      await compare(
+        script,
+        targets,
+        (target) => workload.run(script, target, Number(flags.seconds)),
+        Number(flags.rounds),
+      );
     return 0;
   } finally {
     await Promise.all([...servers.map((server) => server.stop()), peer.close()]);

@@ -27,9 +27,10 @@ export function mainThreadMicros(pid: number | undefined): number {
   return taskMicros(pid, String(pid));
 }
 
-/** The CPU time of each thread of a process, by its id. */
+/** The CPU time of each thread of a process and its children, by its id. */
 export function threadMicros(pid: number | undefined): ReadonlyMap<string, number> {
-  return new Map(readdirSync(`/proc/${pid}/task`).map((task) => [task, taskMicros(pid, task)]));
+  const own = readdirSync(`/proc/${pid}/task`).map((task) => [task, taskMicros(pid, task)] as const);
+  return new Map([...own, ...childrenOf(pid ?? 0).flatMap((child) => [...threadMicros(child)])]);
 }
 
 /** The bytes that a process and its children have passed to write calls; undefined where /proc is missing. */

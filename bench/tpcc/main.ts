@@ -19,7 +19,7 @@ interface Round {
   readonly cpuMsPerNewOrder: number;
 }
 
-async function load(tpc: GoTpc, target: Target): Promise<void> {
+export async function loadTpcc(tpc: GoTpc, target: Target): Promise<void> {
   const connection = await connectToEmpty(target, DATABASE);
   await tpc.load(target);
   await connection.query(`ANALYZE TABLE ${TABLES}`);
@@ -54,7 +54,7 @@ export async function runTpcc(argv: readonly string[]): Promise<number> {
   const rounds: { readonly shoal: Round; readonly peer: Round }[] = [];
   const compare = async (shoal: Target, peer: Target): Promise<void> => {
     for (const target of [shoal, peer]) {
-      const { seconds, cpuMicros } = await costOf(target, () => load(tpc, target));
+      const { seconds, cpuMicros } = await costOf(target, () => loadTpcc(tpc, target));
       print(`${target.name} loaded in ${seconds.toFixed(0)} s with ${(cpuMicros / 1e6).toFixed(0)} s of CPU`);
       await measure(tpc, target, Number(flags['warm-up']));
     }

@@ -56,7 +56,7 @@ async function openFormerStores(assembly: Assembly): Promise<OpenedRole> {
       await running.close();
       for (const { directories } of former.stores) await eraseLocalNode(disk, directories.data);
       await forgetFurtherNodes(disk, directory, former.nodes);
-      log.info('the data of the former local nodes has moved, and their folders are erased');
+      log.warn('the data of the former local nodes has moved, and their folders are erased');
       task.close();
       erased.resolve();
     },

@@ -2,7 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { readdir, readFile } from 'node:fs/promises';
+import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { createConnection, type ResultSetHeader } from 'mysql2/promise';
@@ -53,14 +54,19 @@ async function killUnderLoad(site: Site): Promise<readonly number[]> {
   return acknowledged;
 }
 
+/** Only the first ports of a process are consecutive, so both tests use the same ones. */
+let ports: Promise<number[]> | undefined;
+
 async function openServerSite(context: TestContext): Promise<readonly [Site, Site, Site]> {
-  const [{ directory }, b, c] = await openSites(context);
-  const [port = 0] = await freePorts(100);
-  const site = new Site(directory, [port + 30, port, b.statusPort + 7]);
+  ports ??= freePorts(101);
+  const [port = 0] = await ports;
+  const site = new Site(await mkdtemp(join(tmpdir(), 'shoal-local-')), [port + 30, port, port + 100]);
   context.after(async () => {
     for (const run of site.runs) await run.end('SIGTERM');
     for (const { output } of site.runs) process.stderr.write(output);
+    await rm(site.directory, { recursive: true });
   });
+  const [b, c] = await openSites(context);
   return [site, b, c];
 }
 
