@@ -19,6 +19,7 @@ import { runDashboardViews } from './dashboard/views.ts';
 import { runFill } from './disk/fill.ts';
 import { runSlowReads } from './disk/slow-reads.ts';
 import { runDml } from './dml/main.ts';
+import { runDump } from './dump/main.ts';
 import { runEmbedded } from './embedded/main.ts';
 import { runFollowers } from './followers/main.ts';
 import { runGrowth } from './growth/main.ts';
@@ -69,6 +70,7 @@ const benchmarks: Readonly<Record<string, (argv: readonly string[]) => Promise<n
   dashboard: runDashboard,
   'dashboard-views': runDashboardViews,
   dml: runDml,
+  dump: runDump,
   embedded: runEmbedded,
   events: (argv) => runAnalytics(events, argv),
   fill: runFill,

@@ -5,7 +5,7 @@ import type { ResourceStack } from '../../base/index.ts';
 import { untilReplicated } from '../../test/support/cluster-view.ts';
 import { startNodes } from '../../test/support/node-cluster.ts';
 import { startServer } from '../../test/support/server-process.ts';
-import { cpuMicros } from '../oltp/cpu-time.ts';
+import { cpuMicros, writtenBytes } from '../oltp/cpu-time.ts';
 import { openPeer } from '../oltp/peer.ts';
 import type { Target } from '../oltp/sysbench.ts';
 
@@ -27,6 +27,18 @@ export async function openDeployment(
   if (name !== 'single') throw new Error('--servers takes mysql, single and nodes');
   const { host, sqlPort, child } = opened.add(await startServer({ environment }), (it) => it.stop());
   return [{ name, host, port: sqlPort, pid: child.pid }];
+}
+
+export interface Cost {
+  readonly seconds: number;
+  readonly cpuSeconds: number;
+  readonly megabytes: number;
+}
+
+export function describeCost(cost: Cost, peer: Cost | undefined): string {
+  const figure = (name: keyof Cost, digits: number, unit: string): string =>
+    `${cost[name].toFixed(digits)} ${unit}${peer === undefined ? '' : ` (${(cost[name] / peer[name]).toFixed(1)}×)`}`;
+  return `response ${figure('seconds', 2, 's')}, CPU ${figure('cpuSeconds', 1, 's')}, written ${figure('megabytes', 0, 'MB')}`;
 }
 
 export class Meter {
@@ -51,6 +63,18 @@ export class Meter {
       idle = cores > 0.3 + 0.05 * this.#processes.length ? [] : [...idle, cores];
     }
     this.#idleCores = Math.min(...idle);
+  }
+
+  async costOf(run: () => Promise<unknown>): Promise<Cost> {
+    const written = (): number => this.#processes.reduce((sum, { pid }) => sum + (writtenBytes(pid) ?? Number.NaN), 0);
+    const before = written();
+    let seconds = 0;
+    const cpuSeconds = await this.measure(async () => {
+      const beganAt = performance.now();
+      await run();
+      seconds = (performance.now() - beganAt) / 1000;
+    });
+    return { seconds, cpuSeconds, megabytes: (written() - before) / 1e6 };
   }
 
   async measure(work: () => Promise<void>): Promise<number> {

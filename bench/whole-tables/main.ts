@@ -10,10 +10,8 @@
 import { parseArgs } from 'node:util';
 import type { Connection } from 'mysql2/promise';
 import { ResourceStack } from '../../base/index.ts';
-import { Meter, openDeployment } from '../large-writes/deployments.ts';
-import { writtenBytes } from '../oltp/cpu-time.ts';
+import { type Cost, describeCost, Meter, openDeployment } from '../large-writes/deployments.ts';
 import { connectToEmpty } from '../oltp/side-by-side.ts';
-import type { Target } from '../oltp/sysbench.ts';
 
 const WARM_UP_ROWS = 20_000;
 const READINGS_PER_SENSOR = 2000;
@@ -27,12 +25,6 @@ const STATEMENTS: Readonly<Record<string, string>> = {
   'REMOVE PARTITIONING': 'ALTER TABLE built REMOVE PARTITIONING',
 };
 
-interface Cost {
-  readonly seconds: number;
-  readonly cpuSeconds: number;
-  readonly megabytes: number;
-}
-
 async function fill(connection: Connection, rows: number): Promise<void> {
   await connection.query('DROP TABLE IF EXISTS reading, built, by_time');
   await connection.query(
@@ -45,24 +37,6 @@ async function fill(connection: Connection, rows: number): Promise<void> {
     });
     await connection.query('INSERT INTO reading VALUES ?', [values]);
   }
-}
-
-async function measure(meter: Meter, processes: readonly Target[], run: () => Promise<unknown>): Promise<Cost> {
-  const written = (): number => processes.reduce((sum, { pid }) => sum + (writtenBytes(pid) ?? Number.NaN), 0);
-  const before = written();
-  let seconds = 0;
-  const cpuSeconds = await meter.measure(async () => {
-    const beganAt = performance.now();
-    await run();
-    seconds = (performance.now() - beganAt) / 1000;
-  });
-  return { seconds, cpuSeconds, megabytes: (written() - before) / 1e6 };
-}
-
-function describe(cost: Cost, peer: Cost | undefined): string {
-  const figure = (name: keyof Cost, digits: number, unit: string): string =>
-    `${cost[name].toFixed(digits)} ${unit}${peer === undefined ? '' : ` (${(cost[name] / peer[name]).toFixed(1)}×)`}`;
-  return `response ${figure('seconds', 2, 's')}, CPU ${figure('cpuSeconds', 1, 's')}, written ${figure('megabytes', 0, 'MB')}`;
 }
 
 async function checksumOf(connection: Connection): Promise<string> {
@@ -96,8 +70,8 @@ export async function runWholeTables(argv: readonly string[]): Promise<number> {
         await meter.untilIdle();
         for (const [label, statement] of Object.entries(STATEMENTS)) {
           const step = `${rows} rows, ${label}`;
-          const cost = await measure(meter, processes, () => connection.query(statement));
-          console.log(`${name}, ${step}: ${describe(cost, peerCosts.get(step))}`);
+          const cost = await meter.costOf(() => connection.query(statement));
+          console.log(`${name}, ${step}: ${describeCost(cost, peerCosts.get(step))}`);
           if (name === 'mysql') peerCosts.set(step, cost);
         }
         result += await checksumOf(connection);

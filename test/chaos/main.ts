@@ -24,6 +24,7 @@ import { audit } from './audit.ts';
 import { checked } from './cluster/client.ts';
 import { runCluster } from './cluster/main.ts';
 import { GlobalIndexes } from './global-indexes.ts';
+import { runHeavyStatements } from './heavy-statements.ts';
 import { LargeTable, SMALL_CACHES } from './large-table.ts';
 import { runLargeTransactions } from './large-transactions.ts';
 import { runTableBuilds } from './table-builds.ts';
@@ -120,7 +121,8 @@ async function main(): Promise<number> {
   return 0;
 }
 
-if (argv.includes('--nodes') && argv.includes('--large')) process.exitCode = await runLargeTransactions(argv);
+if (argv.includes('--heavy')) process.exitCode = await runHeavyStatements(argv);
+else if (argv.includes('--nodes') && argv.includes('--large')) process.exitCode = await runLargeTransactions(argv);
 else if (argv.includes('--nodes') && argv.includes('--builds')) process.exitCode = await runTableBuilds(argv);
 else
   process.exitCode =

@@ -1,5 +1,5 @@
 /**
- * Loaded into a server with `--import`. It connects to the port that its URL names, and answers each line with a
+ * Loaded into a server with `--import`, and into each of its SQL threads. It connects to the port that its URL names, and answers each line with a
  * `Reading` of the time since the previous line. Times are CPU times, which other processes do not inflate.
  */
 
@@ -7,10 +7,11 @@ import { existsSync, readFileSync } from 'node:fs';
 import { Session } from 'node:inspector/promises';
 import { connect } from 'node:net';
 import { createInterface } from 'node:readline';
-import { isMainThread } from 'node:worker_threads';
+import { isMainThread, workerData } from 'node:worker_threads';
+import { preloadInSqlThreads } from '../support/preload-in-threads.ts';
 
 export interface Reading {
-  /** The work of the main thread and of the helper processes. */
+  /** The work of the thread and of its helper processes. */
   readonly cpuMs: number;
   /** The longest iteration of the event loop. */
   readonly holdMs: number;
@@ -87,5 +88,7 @@ async function serve(port: number): Promise<void> {
 }
 
 // Helper processes inherit the flag.
-if (isMainThread && process.argv.includes('start'))
+if (isMainThread ? process.argv.includes('start') : workerData?.firstThread !== undefined) {
+  preloadInSqlThreads(import.meta.url);
   void serve(Number(new URL(import.meta.url).searchParams.get('port')));
+}

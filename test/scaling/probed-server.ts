@@ -6,6 +6,7 @@ import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { createInterface } from 'node:readline';
 import { setTimeout as delay } from 'node:timers/promises';
 import { type Connection, createConnection } from 'mysql2/promise';
+import { threadConnections } from '../cli/thread-connections.ts';
 import { type ServerProcess, startServer } from '../support/server-process.ts';
 import type { Reading } from './probe.ts';
 import { type Request, type Script, type Shape, TABLES } from './shape.ts';
@@ -32,27 +33,30 @@ export class ProbedServer {
   readonly process: ServerProcess;
   /** A second connection, which stays idle during a run. */
   readonly other: Connection;
-  readonly #probe: Socket;
-  readonly #answers: AsyncIterator<string>;
+  /** One for each thread, beginning with the store's. */
+  readonly #probes: readonly { readonly socket: Socket; readonly answers: AsyncIterator<string> }[];
   #runCount = 0;
 
-  private constructor(process: ServerProcess, other: Connection, probe: Socket) {
+  private constructor(process: ServerProcess, other: Connection, sockets: readonly Socket[]) {
     this.process = process;
     this.other = other.on('error', () => undefined);
-    this.#probe = probe.setNoDelay().on('error', () => undefined);
-    this.#answers = createInterface({ input: probe })[Symbol.asyncIterator]();
+    this.#probes = sockets.map((socket) => ({
+      socket: socket.setNoDelay().on('error', () => undefined),
+      answers: createInterface({ input: socket })[Symbol.asyncIterator](),
+    }));
   }
 
   static async start(checkout: string | undefined): Promise<ProbedServer> {
-    const listener = createServer().listen(0, '127.0.0.1');
+    const sockets: Socket[] = [];
+    const listener = createServer((socket) => sockets.push(socket)).listen(0, '127.0.0.1');
     await once(listener, 'listening');
-    const connected = once(listener, 'connection');
     const probe = new URL(`probe.js?port=${(listener.address() as AddressInfo).port}`, import.meta.url);
     const nodeArguments = [`--max-old-space-size=${HEAP_MB}`, `--import=${probe}`];
     const process = await startServer({ checkout, nodeArguments });
-    const [socket] = (await connected) as [Socket];
+    const threads = (await threadConnections(process))?.length ?? 1;
+    while (sockets.length < threads) await once(listener, 'connection');
     listener.close();
-    return new ProbedServer(process, await createConnection(process.url), socket);
+    return new ProbedServer(process, await createConnection(process.url), sockets);
   }
 
   async stop(): Promise<void> {
@@ -60,11 +64,24 @@ export class ProbedServer {
     await rm(this.process.dataDirectory, { recursive: true, force: true });
   }
 
-  async ask<Answer = Reading>(command = 'read'): Promise<Answer> {
-    this.#probe.write(`${command}\n`);
-    const { done, value } = await this.#answers.next();
-    if (done === true) throw new Error('the server ended');
-    return JSON.parse(value) as Answer;
+  #askAll<Answer>(command = 'read'): Promise<Answer[]> {
+    return Promise.all(
+      this.#probes.map(async ({ socket, answers }) => {
+        socket.write(`${command}\n`);
+        const { done, value } = await answers.next();
+        if (done === true) throw new Error('the server ended');
+        return JSON.parse(value) as Answer;
+      }),
+    );
+  }
+
+  /** Returns the work and the memory of all threads, and the longest hold of any. */
+  async ask(): Promise<Reading> {
+    return (await this.#askAll<Reading>()).reduce((sum, { cpuMs, holdMs, memoryBytes }) => ({
+      cpuMs: sum.cpuMs + cpuMs,
+      holdMs: Math.max(sum.holdMs, holdMs),
+      memoryBytes: sum.memoryBytes + memoryBytes,
+    }));
   }
 
   /** Calls `use` with a new connection and a new database, in which the setup of the shape has run. */
@@ -104,10 +121,10 @@ export class ProbedServer {
   /** Writes a CPU profile to the file `profile`, if it is given. */
   measure(shape: Shape, size: number, profile?: string): Promise<Outcome> {
     return this.withRun(shape, size, async ({ send }) => {
-      await this.ask(profile && 'start profile');
+      await this.#askAll(profile && 'start profile');
       const error = await send();
       const reading = await this.ask();
-      if (profile !== undefined) await writeFile(profile, JSON.stringify(await this.ask('stop profile')));
+      if (profile !== undefined) await writeFile(profile, JSON.stringify((await this.#askAll('stop profile'))[0]));
       return { ...reading, error };
     });
   }
