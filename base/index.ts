@@ -228,6 +228,13 @@ export { type TemporaryFile, TemporaryFiles } from './spill/temporary-files.ts';
 export { Starvation } from './starvation.ts';
 export { TextBuilder } from './text-builder.ts';
 export { decodeTextFile, lineAt, NOT_UTF8, TextFileDecoder, textFileBytes } from './text-file.ts';
+export {
+  blockForQuickReply,
+  newQuickReplies,
+  nextQuickCall,
+  postQuickReply,
+  type QuickReplies,
+} from './threads/quick-replies.ts';
 export { type Notified, type PackedError, type Remote, ThreadEndedError, ThreadLink } from './threads/thread-link.ts';
 export { DAY_MS, MEGABYTE, MICROS_PER_MS, MINUTE_MS, SECOND_MS } from './units.ts';
 export {

@@ -46,6 +46,7 @@ export function columnarSettings(
 export function queryWorkerSettings(
   { config: { helper }, memory, log }: ProcessContext,
   temporaryDirectory: string,
+  turns?: HelperSettings['turns'],
 ): HelperSettings | undefined {
   const { helpers } = memory.plan;
   if (helper.mode === 'off') return undefined;
@@ -55,6 +56,7 @@ export function queryWorkerSettings(
     heapMegabytes: helpers.heapMb,
     extra: { count: helpers.extraCount, heapMegabytes: helpers.extraHeapMb },
     takesHeavyQueries: helpers.takesHeavyQueries,
+    turns,
     isForced: helper.mode === 'all',
     temporaryDirectory,
     isMemoryShort: () => memory.isNearlyUsedUp(),

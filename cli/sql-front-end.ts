@@ -39,6 +39,7 @@ import {
   TransferMemory,
   TrustedProxies,
 } from '../sql/index.ts';
+import type { LinkedPeers } from '../sql/threads/index.ts';
 import type { ChangeFeed, ClusterView, Storage } from '../tikv-lite/index.ts';
 import type { Assembly } from './assembly/assembly.ts';
 import type { OpenedRole } from './assembly/process.ts';
@@ -70,15 +71,10 @@ const CONNECT_TIMEOUT_MS = 10_000;
 export interface SqlFrontEndOptions
   extends Pick<
     SqlOptions,
-    | 'featureVersion'
-    | 'openDeployment'
-    | 'binlogVersions'
-    | 'sequencerLink'
-    | 'threads'
-    | 'sharedLogFile'
-    | 'sharedReplicas'
+    'featureVersion' | 'openDeployment' | 'binlogVersions' | 'sequencerLink' | 'sharedLogFile' | 'sharedReplicas'
   > {
   readonly storage: Storage;
+  readonly threads?: LinkedPeers | undefined;
   /** Whether other gateways use the same storage. */
   readonly isShared: boolean;
   /** Access to the regions and stores of the cluster. */
@@ -209,7 +205,7 @@ async function openConfiguredSqlLayer(
       const cause = error instanceof SqlError ? { errno: error.errno } : { err: error };
       log.warn({ event, ...cause }, 'a scheduled event failed; it runs again when it is next due');
     },
-    helpers: queryWorkerSettings(parts, directory),
+    helpers: queryWorkerSettings(parts, directory, options.threads?.helperTurns),
     columnar: columnarSettings(parts, directory, { ...options, copiesDirectory: description.directories.replicas }),
     version,
     mysqlVersion: config.server['mysql-version'] === 'stored' ? undefined : config.server['mysql-version'],

@@ -83,7 +83,8 @@ export class ThreadDeployment {
         newConnectionId: () => peers.newConnectionId(),
         httpPeers: undefined,
         kill: async (...request) => {
-          if ((await peers.askAny(KILL_TOPIC, request)) === undefined) throw sqlErrors.noSuchThread(request[0]);
+          if ((await peers.askAny(KILL_TOPIC, request, { isPatient: true })) === undefined)
+            throw sqlErrors.noSuchThread(request[0]);
         },
       },
     );

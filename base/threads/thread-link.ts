@@ -119,10 +119,11 @@ export class ThreadLink {
   #send(item: Item): void {
     if (this.#isClosed) return;
     if (item[0] === CALL) this.sent.calls++;
-    if (this.#unsent.push(item) === 1) this.#timers.nextTurn(this.#flush);
+    if (this.#unsent.push(item) === 1) this.#timers.nextTurn(this.flush);
   }
 
-  readonly #flush = (): void => {
+  /** Sends the calls so far without waiting for the end of this iteration of the event loop. */
+  readonly flush = (): void => {
     const batch = this.#unsent;
     if (batch.length === 0) return;
     this.#unsent = [];

@@ -63,6 +63,9 @@ export function planSqlThreads(
     { hasSql: true, store: 'none', hasHelpers: helper.mode !== 'off', hasColumnar: false },
     { childHeapMb: helper['memory-mb'] },
   );
+  // The threads take turns with the server's large helper, and have small ones of their own.
+  const { extraCount, extraHeapMb } = rest.helpers;
+  const helpers = { ...plan.helpers, extraCount: extraCount + 1, extraHeapMb };
   const leftBytes = (partMb: number, lentMb: number, threads: number): number =>
     Math.floor(partMb - (lentMb * threads * budgetMb) / totalMb) * MEGABYTE;
   return {
@@ -70,6 +73,7 @@ export function planSqlThreads(
     each: {
       ...rest,
       budgetMb,
+      helpers,
       columnarHeapMb: rest.helpers.heapMb || plan.columnarHeapMb,
       parts: { ...rest.parts, blockCache },
     },

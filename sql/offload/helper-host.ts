@@ -81,6 +81,8 @@ export class HelperHandle {
    * replicas.
    */
   stoppingMs = CANCEL_TIMEOUT_MS;
+  /** Is called when its last query has ended. */
+  onIdle: (() => void) | undefined;
   /** Receives the responses to `copy` frames. */
   onReplicaAck: ((copy: number, body: Buffer) => void) | undefined;
 
@@ -207,7 +209,7 @@ export class HelperHandle {
       return;
     }
     if (isEnd) this.#unregisterQuery(number, query);
-    if (this.runningQueryCount === 0) this.isTaken = false;
+    if (this.runningQueryCount === 0) this.#markIdle(this.#env.clock.monotonicMs());
     query.receive(frame);
   }
 
@@ -242,6 +244,7 @@ export class HelperHandle {
   #markIdle(nowMs: number): void {
     this.isTaken = false;
     this.idleSinceMs = nowMs;
+    this.onIdle?.();
   }
 
   #handleProcessExit(ending: ProcessExit): void {

@@ -9,6 +9,17 @@ import { HelperHandle, type QueryInWorker } from './helper-host.ts';
 import { MAX_FAILED_WORKER_STARTS, WORKER_IDLE_CHECK_MS, WORKER_IDLE_TIMEOUT_MS } from './limits.ts';
 import { ReadProxy } from './read-proxy.ts';
 
+/** Lets one of a server's SQL threads at a time run queries in a helper with the large heap. */
+export interface HelperTurns {
+  /** No other thread has the turn now. */
+  readonly isAvailable: boolean;
+  /** Another thread has had the turn since this one. */
+  readonly hasMoved: boolean;
+  /** Returns whether this thread has the turn. */
+  take(): boolean;
+  release(): void;
+}
+
 export interface HelperSettings {
   readonly processes: Processes;
   /** The script that a helper runs. It creates a `Helper`. */
@@ -19,6 +30,7 @@ export interface HelperSettings {
   readonly extra: { readonly count: number; readonly heapMegabytes: number };
   /** If false, only queries that would block the server's event loop are offloaded. */
   readonly takesHeavyQueries: boolean;
+  readonly turns?: HelperTurns | undefined;
   /** Offloads every eligible query, even cheap ones. */
   readonly isForced: boolean;
   /** The directory in which helpers create their spill directories. */
@@ -60,18 +72,29 @@ export class HelperPool {
   /** Prefers the shared helper, in which a query has the most memory. */
   #chooseWorker(isAlone: boolean): HelperHandle {
     const { count, heapMegabytes } = this.#settings.extra;
-    const free = [this.#ensureSharedWorker(), ...this.#workers].find(
-      (host) => !host.isTaken && (!isAlone || host.runningQueryCount === 0),
-    );
+    const extras = [...this.#workers].filter((host) => host !== this.#sharedWorker);
+    const usable = this.#settings.turns?.take() === false ? extras : [this.#ensureSharedWorker(), ...extras];
+    const free = usable.find((host) => !host.isTaken && (!isAlone || host.runningQueryCount === 0));
     if (free !== undefined) return free;
-    if (this.#workers.size <= count) return this.#startWorker(heapMegabytes);
-    return [...this.#workers].reduce((one, other) => (other.runningQueryCount < one.runningQueryCount ? other : one));
+    if (extras.length < count || usable.length === 0) return this.#startWorker(heapMegabytes);
+    return usable.reduce((one, other) => (other.runningQueryCount < one.runningQueryCount ? other : one));
   }
 
   #ensureSharedWorker(): HelperHandle {
-    if (this.#sharedWorker === undefined || !this.#workers.has(this.#sharedWorker))
+    if (this.#sharedWorker === undefined || !this.#workers.has(this.#sharedWorker)) {
       this.#sharedWorker = this.#startWorker(this.#settings.heapMegabytes);
+      this.#sharedWorker.onIdle = () => this.#releaseUnusedTurn();
+    }
     return this.#sharedWorker;
+  }
+
+  #releaseUnusedTurn(): void {
+    if ((this.#sharedWorker?.runningQueryCount ?? 0) === 0) this.#settings.turns?.release();
+  }
+
+  /** False if the helpers are too small for a query that merely takes long, or another thread uses the large one. */
+  get takesHeavyQueries(): boolean {
+    return this.#settings.takesHeavyQueries && this.#settings.turns?.isAvailable !== false;
   }
 
   /** False if processes cannot be started. All queries then run in the server. */
@@ -81,7 +104,10 @@ export class HelperPool {
 
   /** Starts the shared helper if it is not running, and returns whether it is ready. */
   warmUp(): boolean {
-    return this.#ensureSharedWorker().isReady;
+    if (this.#settings.turns?.take() === false) return false;
+    const { isReady } = this.#ensureSharedWorker();
+    this.#releaseUnusedTurn();
+    return isReady;
   }
 
   #startWorker(heapMegabytes: number): HelperHandle {
@@ -109,6 +135,7 @@ export class HelperPool {
   #handleWorkerExit(host: HelperHandle, queries: readonly QueryInWorker[], error: SqlError): void {
     if (!this.#workers.delete(host)) return;
     this.deaths++;
+    this.#releaseUnusedTurn();
     this.#failedStarts = host.isReady ? 0 : this.#failedStarts + 1;
     this.#settings.onDeath?.(error.message);
     for (const query of queries) {
@@ -119,10 +146,13 @@ export class HelperPool {
 
   #stopIdleWorkers(): void {
     const nowMs = this.#env.clock.monotonicMs();
+    // A query may have failed before it reached the helper.
+    this.#releaseUnusedTurn();
     for (const host of this.#workers) {
       const idleMs = host.runningQueryCount > 0 ? 0 : nowMs - host.idleSinceMs;
       if (idleMs < WORKER_IDLE_CHECK_MS) continue;
-      if (idleMs < WORKER_IDLE_TIMEOUT_MS && this.#settings.isMemoryShort?.() !== true) continue;
+      const isInTheWay = host === this.#sharedWorker && this.#settings.turns?.hasMoved === true;
+      if (idleMs < WORKER_IDLE_TIMEOUT_MS && !isInTheWay && this.#settings.isMemoryShort?.() !== true) continue;
       this.#workers.delete(host);
       host.kill();
     }

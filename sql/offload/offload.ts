@@ -43,7 +43,7 @@ export class QueryOffloader implements PlanOffload {
     const mustGo = isAlone || this.#settings.isForced;
     if (!mustGo && !this.#isHeavy(plan, run.parameters)) {
       run.longCalls = 'move';
-      run.hasLargeHelper = this.#settings.takesHeavyQueries;
+      run.hasLargeHelper = this.helpers.takesHeavyQueries;
       return undefined;
     }
     const relay = offloadedQueryFactory({ plan, run, session, writer });
@@ -58,7 +58,7 @@ export class QueryOffloader implements PlanOffload {
   }
 
   #isHeavy({ physical }: SelectPlan, parameters: readonly Datum[]): boolean {
-    if (!this.#settings.takesHeavyQueries) return false;
+    if (!this.helpers.takesHeavyQueries) return false;
     const micros = offloadableCpuMicros(physical, parameters, this.#tableRowCount);
     return micros >= HEAVY_QUERY_MICROS && (this.helpers.warmUp() || micros >= MIN_QUERY_MICROS_TO_AWAIT_WORKER);
   }

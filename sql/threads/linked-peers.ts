@@ -1,7 +1,16 @@
 /** `PeerThreads` over the links between the first thread and each other. The first thread relays between the others. */
 
-import { defined, recoverWith, type ThreadLink, type Timers, withTimeout } from '../../base/index.ts';
+import {
+  defined,
+  newQuickReplies,
+  type QuickReplies,
+  recoverWith,
+  type ThreadLink,
+  type Timers,
+  withTimeout,
+} from '../../base/index.ts';
 import type { PeerThreads } from '../session/monitoring/peer-threads.ts';
+import { SharedHelperTurns } from './helper-turns.ts';
 
 const PEER_SERVICE = 'peer';
 const ANSWER_TIMEOUT_MS = 3000;
@@ -17,6 +26,9 @@ export interface PeerCounters {
   readonly lastConnectionId: Uint32Array;
   readonly sessions: Int32Array;
   readonly memoryUnits: Int32Array;
+  /** See `SharedHelperTurns`. */
+  readonly helperTurn: Int32Array;
+  readonly lockReplies: QuickReplies;
 }
 
 export function newPeerCounters(threads: number): PeerCounters {
@@ -25,12 +37,15 @@ export function newPeerCounters(threads: number): PeerCounters {
     lastConnectionId: new Uint32Array(words(1)),
     sessions: new Int32Array(words(threads)),
     memoryUnits: new Int32Array(words(threads)),
+    helperTurn: new Int32Array(words(1)),
+    lockReplies: newQuickReplies(threads),
   };
 }
 
 export class LinkedPeers implements PeerThreads {
   readonly own: number;
   readonly counters: PeerCounters;
+  readonly helperTurns: SharedHelperTurns;
   readonly #timers: Timers;
   readonly #links = new Map<number, { readonly link: ThreadLink; readonly peer: PeerService }>();
   readonly #handlers = new Map<string, (question: never) => unknown>();
@@ -39,6 +54,7 @@ export class LinkedPeers implements PeerThreads {
   constructor(own: number, counters: PeerCounters, timers: Timers) {
     this.own = own;
     this.counters = counters;
+    this.helperTurns = new SharedHelperTurns(counters.helperTurn, own);
     this.#timers = timers;
   }
 
@@ -55,6 +71,7 @@ export class LinkedPeers implements PeerThreads {
     return () => {
       this.#links.delete(thread);
       for (const counts of [this.counters.sessions, this.counters.memoryUnits]) Atomics.store(counts, thread, 0);
+      new SharedHelperTurns(this.counters.helperTurn, thread).release();
       for (const ended of endings) ended();
     };
   }
@@ -112,21 +129,22 @@ export class LinkedPeers implements PeerThreads {
     return answers.filter((answer) => answer !== undefined) as Answer[];
   }
 
-  askAny(topic: string, question: unknown): Promise<unknown> {
-    const answers = this.#askOthers(topic, question);
+  /** With `isPatient`, it also waits for a thread that is busy for long. */
+  askAny(topic: string, question: unknown, { isPatient = false } = {}): Promise<unknown> {
+    const answers = this.#askOthers(topic, question, isPatient);
     return new Promise((resolve) => {
       for (const answer of answers) void answer.then((value) => value !== undefined && resolve(value));
       void Promise.all(answers).then(() => resolve(undefined));
     });
   }
 
-  #askOthers(topic: string, question: unknown): readonly Promise<unknown>[] {
+  #askOthers(topic: string, question: unknown, isPatient = false): readonly Promise<unknown>[] {
     const threads = this.isFirst ? this.#links.keys() : this.counters.sessions.keys();
     return [...threads]
       .filter((thread) => thread !== this.own)
       .map((thread) => {
         const answer = Promise.resolve(this.#route(thread, topic, question)).catch(recoverWith(() => undefined));
-        return withTimeout(this.#timers, ANSWER_TIMEOUT_MS, answer);
+        return isPatient ? answer : withTimeout(this.#timers, ANSWER_TIMEOUT_MS, answer);
       });
   }
 

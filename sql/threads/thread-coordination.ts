@@ -4,7 +4,7 @@
  * counters and the user-level locks for all.
  */
 
-import type { Env, Logger, ThreadLink } from '../../base/index.ts';
+import type { Env, Logger } from '../../base/index.ts';
 import type { Storage } from '../../tikv-lite/index.ts';
 import { type ClusterCoordination, gatewayServices } from '../coordination/cluster-coordination.ts';
 import { Counters } from '../coordination/ids/counters.ts';
@@ -47,22 +47,20 @@ function servicesOfFirstThread({ env, storage, peers }: ThreadCoordinationOption
   const userLocks = new LocalUserLocks(env.timers);
   peers.serveEach((link) => {
     serveCounters(link, counters);
-    return serveUserLocks(link, userLocks);
+    return serveUserLocks(link, userLocks, peers.counters.lockReplies);
   });
   return { ids: new IdAllocator(counters), userLocks, onClaimEnded: () => undefined };
 }
 
-function servicesOver(link: ThreadLink): SharedServices {
-  const counters = new ThreadCounters(link);
+function servicesOver(peers: LinkedPeers): SharedServices {
+  const counters = new ThreadCounters(peers.linkToFirst);
   const ids = new IdAllocator(counters, { isRemote: true });
-  return { ids, userLocks: new ThreadUserLocks(link), onClaimEnded: () => counters.forgetAll() };
+  return { ids, userLocks: new ThreadUserLocks(peers), onClaimEnded: () => counters.forgetAll() };
 }
 
 export function threadCoordination(options: ThreadCoordinationOptions): ThreadCoordination {
   const { env, storage, gatewayId, peers, sole } = options;
-  const { onClaimEnded, ids, userLocks } = peers.isFirst
-    ? servicesOfFirstThread(options)
-    : servicesOver(peers.linkToFirst);
+  const { onClaimEnded, ids, userLocks } = peers.isFirst ? servicesOfFirstThread(options) : servicesOver(peers);
   const membership = new Membership(env, storage, gatewayId);
   const { gateway, link, followers } = gatewayServices({ ...options, hasClients: true }, membership, onClaimEnded);
   const { lease, rpc } = gateway;

@@ -15,7 +15,8 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import type { Connection, RowDataPacket } from 'mysql2/promise';
-import { ResourceStack, SeededRandom } from '../../base/index.ts';
+import { ResourceStack, realEnv, SeededRandom, withResource } from '../../base/index.ts';
+import { GrpcPdClient } from '../../pd/rpc/index.ts';
 import { AttachedReplica } from '../ecosystem/replica/attached-replica.ts';
 import { startCluster } from '../support/cluster-process.ts';
 import { busiestStore, untilReplicated } from '../support/cluster-view.ts';
@@ -115,6 +116,11 @@ async function openNodes(opened: ResourceStack): Promise<Target> {
   const cluster = opened.add(await startCluster({ nodes: 3 }), (it) => it.stop('SIGKILL'));
   await untilReplicated(cluster, 3);
   const gateway = cluster.nodes[0]!;
+  // Otherwise the leaders follow the client, and their death would always be that of its gateway.
+  const address = `${gateway.host}:${gateway.port}`;
+  const pd = await GrpcPdClient.connect({ ...realEnv, endpoints: [address], security: await cluster.security() });
+  const { storeId } = (await pd.getAllStores()).find((store) => store.address === address)!;
+  await withResource(pd, () => pd.ask({ kind: 'evict-leaders', storeId }));
   const killing = (name: string, victimOf: () => ReturnType<typeof busiestStore>): Fault => ({
     name,
     refusals: [1030, 1213, 8027, 8028, 9001],

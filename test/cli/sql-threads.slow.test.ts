@@ -325,6 +325,26 @@ describe('SQL threads', { skip: !canMoveSockets() && 'this Node.js cannot move s
     assert.equal(await one(a, 'SELECT SUM(w) FROM restored'), await one(a, 'SELECT SUM(w) FROM t'));
   });
 
+  test('each thread in turn runs an expensive query in the large helper, and keeps none afterwards', async () => {
+    const memoryOf = `SELECT LENGTH(REPLACE(REPEAT('ab', 10000000), 'a', 'x'))`;
+    const before = await metricOf('shoal_helper_queries');
+    for (const client of clients) assert.equal(await one(client, memoryOf), 20_000_000);
+    await eventually(async () => assert.equal(await metricOf('shoal_helper_queries'), before + THREADS));
+    await eventually(async () => assert.equal(await metricOf('shoal_helper_processes'), 1));
+  });
+
+  test('KILL waits for a thread that is busy', async () => {
+    const [busy, killer] = clients as [Connection, Connection];
+    const sleeping = one(busy, 'SELECT SLEEP(600)');
+    const sleeper = "SELECT id FROM information_schema.processlist WHERE info = 'SELECT SLEEP(600)'";
+    await eventually(async () => assert.equal(await one(killer, sleeper), busy.threadId));
+    const order = join(directory, 'block-thread-1');
+    await writeFile(order, '');
+    await eventually(() => assert.rejects(readFile(order)));
+    await killer.query(`KILL QUERY ${busy.threadId}`);
+    assert.equal(await sleeping, 1);
+  });
+
   test('a thread that dies loses only its connections, whose transactions roll back', async () => {
     const [dying, ...others] = clients as [Connection, Connection];
     await dying.query("BEGIN; UPDATE t SET w = -1 WHERE id = 1; DO GET_LOCK('of the dead', 0)");
