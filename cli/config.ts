@@ -114,7 +114,7 @@ const server = z.strictObject({
   ),
   cores: startKey(
     integer(0, 256).default(0),
-    'The number of [threads that run SQL](../operate/cores.md). 0 means up to one for each core, as connections arrive.',
+    'The number of [threads that run SQL](../operate/cores.md). 0 means up to one for each core, as connections arrive, and one on a node.',
   ),
   memory: startKey(
     z.boolean().default(false),

@@ -17,14 +17,14 @@ export function sqlThreadsOf(
   const isAutomatic = server.cores === 0;
   const cores = isAutomatic ? processors : server.cores;
   if (server.memory && server.cores > 1) throw new ConfigError('--memory cannot be combined with --cores');
-  const hasDedicatedStore = cores >= CORES_FOR_DEDICATED_STORE;
-  // The threads of a node send all their reads, which costs more than one or two further cores gain.
-  if (cores <= 1 || server.memory || (isAutomatic && node.addr !== '' && !hasDedicatedStore)) return {};
+  // The threads of a node send all their reads, and serving a small one costs the store more than running it.
+  if (cores <= 1 || server.memory || (isAutomatic && node.addr !== '')) return {};
   const onOneThread = (reason: string): ReturnType<typeof sqlThreadsOf> => ({
     [isAutomatic ? 'notes' : 'warnings']: [`SQL runs on one thread, because ${reason}`],
   });
   if (!canMoveSockets()) return onOneThread('more need Node.js 24.24, 26 or later, on another system than Windows');
   if (server['hold-upgrade']) return onOneThread('--hold-upgrade is set');
+  const hasDedicatedStore = cores >= CORES_FOR_DEDICATED_STORE;
   return { sqlThreads: { count: hasDedicatedStore ? cores : cores - 1, isAutomatic, hasDedicatedStore } };
 }
 
