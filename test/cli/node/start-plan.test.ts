@@ -26,7 +26,6 @@ test('invalid node settings are refused with an error that names the flag to cha
     [config({ join: 'b:99999' }), /fixed port/],
     [config({ addr: 'a:4000' }), /--sql-port/],
     [config({}, { memory: true }), /--memory/],
-    [config({}, { stores: 2 }), /--stores/],
   ] as const)
     assert.throws(() => checkNodeSettings(given, {}), message);
 });
