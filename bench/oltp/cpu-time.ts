@@ -1,6 +1,7 @@
 /** Reads a server's CPU time and memory from /proc. On a shared machine they are more reliable than wall time. */
 
 import { readdirSync, readFileSync, readlinkSync, writeFileSync } from 'node:fs';
+import { tryOr } from '../../base/index.ts';
 
 const MICROS_PER_TICK = 10_000;
 
@@ -29,8 +30,11 @@ export function mainThreadMicros(pid: number | undefined): number {
 
 /** The CPU time of each thread of a process and its children, by its id. */
 export function threadMicros(pid: number | undefined): ReadonlyMap<string, number> {
-  const own = readdirSync(`/proc/${pid}/task`).map((task) => [task, taskMicros(pid, task)] as const);
-  return new Map([...own, ...childrenOf(pid ?? 0).flatMap((child) => [...threadMicros(child)])]);
+  // MySQL's threads end with their connections, and a helper process may end at any time.
+  const tasks = tryOr([], () => readdirSync(`/proc/${pid}/task`));
+  const own = tasks.flatMap((task) => tryOr([], () => [[task, taskMicros(pid, task)] as const]));
+  const children = tryOr([], () => childrenOf(pid ?? 0));
+  return new Map([...own, ...children.flatMap((child) => [...threadMicros(child)])]);
 }
 
 /** The bytes that a process and its children have passed to write calls; undefined where /proc is missing. */
