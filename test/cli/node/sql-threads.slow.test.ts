@@ -1,12 +1,13 @@
 /** Tests a node with `--cores 4` in a cluster with TLS. Consecutive connections are on different SQL threads. */
 
 import assert from 'node:assert/strict';
+import { X509Certificate } from 'node:crypto';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { type Connection, createConnection } from 'mysql2/promise';
-import { canMoveSockets } from '../../../base/index.ts';
+import { canMoveSockets, realEnv } from '../../../base/index.ts';
+import { readCredentials } from '../../../cli/access/credentials.ts';
 import { eventually } from '../../upgrade/followers.ts';
 import { DashboardClient } from '../dashboard/dashboard-client.ts';
 import { columnOf, threadConnections } from '../thread-connections.ts';
@@ -24,7 +25,7 @@ test('the threads of a node are one server, and follow its credentials', { skip 
   });
   a.runs.push(run);
   await run.ready();
-  const firstCertificateEnds = sleep(CERTIFICATE_SECONDS * 1000);
+  const { validTo } = new X509Certificate((await readCredentials(realEnv.disk, a.directory))!.cert);
   const clients: Connection[] = [];
   while (clients.length < 4)
     clients.push((await createConnection({ uri: a.url, multipleStatements: true })).on('error', () => undefined));
@@ -45,7 +46,7 @@ test('the threads of a node are one server, and follow its credentials', { skip 
   await third.query('SET tidb_isolation_read_engines = DEFAULT');
 
   // The threads connect to this node only now, with a renewed certificate and a longer list of members.
-  await firstCertificateEnds;
+  await eventually(async () => assert.ok(Date.now() > Date.parse(validTo), 'the first certificate is still valid'));
   await b.node('--join', a.address, '--token', await a.token()).ready();
   const [storeId] = await a.column(
     `SELECT store_id FROM information_schema.tikv_store_status WHERE address = '${a.address}'`,
