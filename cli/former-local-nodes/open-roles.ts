@@ -1,16 +1,10 @@
 /** Runs the roles of a former local node inside this process. */
 
-import { type Logger, ResourceStack, realEnv } from '../../base/index.ts';
+import { type Logger, ResourceStack } from '../../base/index.ts';
 import { openRoles } from '../assembly/assemble.ts';
 import { Assembly } from '../assembly/assembly.ts';
 import type { ProcessDescription } from '../assembly/description.ts';
-import type { ProcessContext } from '../assembly/process.ts';
-import { memorySettings } from '../memory-settings.ts';
-
-export function contextOf(description: ProcessDescription, log: Logger): ProcessContext {
-  const { config, memory } = memorySettings(description, realEnv.host, log);
-  return { env: { ...realEnv, host: memory.host }, config, log, memory };
-}
+import { contextOf } from '../node/open-store.ts';
 
 export async function openInProcess(
   description: ProcessDescription,

@@ -11,9 +11,10 @@ import { removeCredentials } from '../access/credentials.ts';
 import type { ProcessDescription } from '../assembly/description.ts';
 import { lockDirectory } from '../cluster-options.ts';
 import { forgetLocalNodes, forgetNode } from '../data-directory/layout.ts';
+import { contextOf } from '../node/open-store.ts';
 import { storeOptionsOf } from '../schedule-options.ts';
 import { STALL_MS } from './drain.ts';
-import { contextOf, openInProcess } from './open-roles.ts';
+import { openInProcess } from './open-roles.ts';
 
 const POLL_MS = 100;
 

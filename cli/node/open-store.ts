@@ -2,6 +2,7 @@
 
 import { ConfigError, type Logger, ResourceStack, realEnv } from '../../base/index.ts';
 import type { ProcessDescription } from '../assembly/description.ts';
+import type { ProcessContext } from '../assembly/process.ts';
 import { RoleServer } from '../assembly/role-server.ts';
 import { claimNodeDirectory } from '../data-directory/claim-directory.ts';
 import { memorySettings } from '../memory-settings.ts';
@@ -14,18 +15,23 @@ export interface OwnStore extends StoreComponent {
   readonly ofPd: ResourceStack;
 }
 
+/** Returns the context of roles that run inside a process which was started for something else. */
+export function contextOf(description: ProcessDescription, log: Logger): ProcessContext {
+  const { config, memory } = memorySettings(description, realEnv.host, log);
+  return { env: { ...realEnv, host: memory.host }, config, log, memory };
+}
+
 /** Rejects with ConfigError if the directory has no store. */
 export async function openOwnStore(
   description: ProcessDescription,
   { log, ...place }: { readonly log: Logger } & Pick<StoreRoleOptions, 'endpoints' | 'rebuildsPd'>,
   opened: ResourceStack,
 ): Promise<OwnStore> {
-  const { config, memory } = memorySettings(description, realEnv.host, log);
-  const env = { ...realEnv, host: memory.host };
+  const process = contextOf(description, log);
   const { store: directory } = description.directories;
-  const { claimed, storeClusterId } = await claimNodeDirectory(env, description.directories, opened);
+  const { claimed, storeClusterId } = await claimNodeDirectory(process.env, description.directories, opened);
   if (storeClusterId === undefined) throw new ConfigError(`${directory} holds no data: recover another node`);
-  const server = await RoleServer.open({ env, config, log, memory }, description, opened);
+  const server = await RoleServer.open(process, description, opened);
   registerRolePlaceholders(server.grpc);
   const ofPd = opened.add(new ResourceStack());
   const store = await openStoreComponent(server, { ...place, directory, claimed }, opened);
