@@ -12,7 +12,7 @@ export const BLOCK_BITS = 12;
 export const KEYS_PER_BLOCK = 1 << BLOCK_BITS;
 const INITIAL_CAPACITY_WORDS = 12 * KEYS_PER_BLOCK;
 /** The overhead per key in the parallel arrays and the sort order. */
-const BYTES_PER_KEY = 18;
+const BYTES_PER_KEY = 14;
 
 export class KeyBlock implements WordEncodedKeys {
   count = 0;
@@ -20,7 +20,6 @@ export class KeyBlock implements WordEncodedKeys {
   /** The first word of each key. */
   readonly starts = new Int32Array(KEYS_PER_BLOCK + 1);
   readonly lengths = new Int32Array(KEYS_PER_BLOCK);
-  readonly hashes = new Int32Array(KEYS_PER_BLOCK);
   /** A number for each key, whose meaning the owner defines. */
   readonly tags = new Int32Array(KEYS_PER_BLOCK);
   #bytes = bufferOver(this.words.buffer, 0, this.words.byteLength);
@@ -31,27 +30,28 @@ export class KeyBlock implements WordEncodedKeys {
     return this.words.byteLength + KEYS_PER_BLOCK * BYTES_PER_KEY;
   }
 
-  /**
-   * Writes a key at index `count` and returns its hash. The key becomes part of the block when `count` is incremented.
-   */
-  stage(key: Key): number {
+  /** Writes a key at index `count`. The key becomes part of the block when `count` is incremented. */
+  stage(key: Key): void {
     const { count, starts } = this;
     const start = starts[count]!;
     const end = start + wordsFor(key.length);
     if (end >= this.words.length) this.#resize(2 * end);
-    const { words } = this;
-    words[start + (key.length >> 2)] = 0;
+    this.words[start + (key.length >> 2)] = 0;
     writeBinary(this.#bytes, 4 * start, key);
     starts[count + 1] = end;
     this.lengths[count] = key.length;
-    let hash = key.length;
-    for (let at = start; at < end; at++) {
-      hash = Math.imul(hash ^ words[at]!, 0x2c1b_3c6d);
+  }
+
+  hashAt(at: number): number {
+    const { words, starts } = this;
+    let hash = this.lengths[at]!;
+    for (let word = starts[at]!, end = starts[at + 1]!; word < end; word++) {
+      hash = Math.imul(hash ^ words[word]!, 0x2c1b_3c6d);
       hash ^= hash >>> 15;
     }
     // Mix again, because the keys of a table differ only in a few trailing bits.
     hash = Math.imul(hash, 0x297a_2d39);
-    return (this.hashes[count] = (hash ^ (hash >>> 16)) & 0x3fff_ffff);
+    return (hash ^ (hash >>> 16)) & 0x3fff_ffff;
   }
 
   keyAt(at: number): Key {
