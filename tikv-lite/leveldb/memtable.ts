@@ -28,6 +28,7 @@ const CHUNK_BYTES = 256 << 10;
 const PADDING_BYTES = 4;
 const INITIAL_ENTRY_CAPACITY = 1024;
 const LEAF_ENTRIES = 128;
+const MAX_LEAVES_PER_ALLOCATION = 16;
 /** The length of an abbreviated key. It reaches the row id of an index entry, and the timestamp of an old version. */
 const ABBREVIATED_KEY_WORDS = 4;
 /** Indexing this many entries takes about a millisecond. */
@@ -59,7 +60,8 @@ export interface Position {
 }
 
 export class Memtable {
-  readonly #leaves: Leaf[] = [newLeaf()];
+  readonly #leaves = newLeaves(1);
+  #spareLeaves: Leaf[] = [];
   /** For each leaf, a lower bound of its keys, which is also the exclusive upper bound of the previous leaf's. */
   readonly #leafLowerBounds: string[] = [''];
   readonly #chunks: Chunk[] = [];
@@ -252,11 +254,9 @@ export class Memtable {
     slice.keyStart = this.#offsets[ENTRY_OFFSETS * entry]!;
     slice.keyEnd = this.#offsets[ENTRY_OFFSETS * entry + 1]!;
     const position = (this.#insertHints[slice.view.getUint8(slice.keyStart)] ??= { leaf: 0, slot: 0 });
-    if (this.#belongsAt(position, slice) || !this.#search(this.keyOf(entry), slice, position)) {
-      this.#insert(position, entry);
-      return;
-    }
-    this.#supersede(position, entry);
+    if (this.#belongsAt(position, slice)) this.#insert(position, entry, true);
+    else if (this.#search(this.keyOf(entry), slice, position)) this.#supersede(position, entry);
+    else this.#insert(position, entry, false);
   }
 
   /** Replaces and returns the entry at `position`, which it leaves behind that slot. */
@@ -277,8 +277,8 @@ export class Memtable {
     return (next === undefined || this.compare(next, key) > 0) && this.compare(entries[slot - 1]!, key) < 0;
   }
 
-  /** Leaves `position` behind the new entry. */
-  #insert(position: Position, entry: number): void {
+  /** Leaves `position` behind the new entry. Keys that arrive in ascending order leave full leaves behind them. */
+  #insert(position: Position, entry: number, isAscending: boolean): void {
     const leaf = this.#leaves[position.leaf]!;
     const { entries, abbreviations } = leaf;
     const slot = position.slot++;
@@ -293,25 +293,31 @@ export class Memtable {
     entries[slot] = entry;
     this.#abbreviateKeyAt(leaf, slot);
     if (++leaf.count < LEAF_ENTRIES) return;
-    this.#splitLeaf(position.leaf);
+    this.#splitLeaf(position.leaf, Math.max(LEAF_ENTRIES / 2, isAscending ? slot : 0));
     if (position.slot <= leaf.count) return;
     position.leaf++;
     position.slot -= leaf.count;
   }
 
-  #splitLeaf(at: number): void {
+  #splitLeaf(at: number, kept: number): void {
     const lower = this.#leaves[at]!;
-    const half = LEAF_ENTRIES / 2;
-    const upper = newLeaf();
-    upper.entries.set(lower.entries.subarray(half));
-    upper.abbreviations.set(lower.abbreviations.subarray(ABBREVIATED_KEY_WORDS * half));
+    const upper = this.#newLeaf();
+    upper.entries.set(lower.entries.subarray(kept));
+    upper.abbreviations.set(lower.abbreviations.subarray(ABBREVIATED_KEY_WORDS * kept));
     upper.prefixLength = lower.prefixLength;
-    upper.count = half;
-    lower.count = half;
+    upper.count = LEAF_ENTRIES - kept;
+    lower.count = kept;
     this.#leaves.splice(at + 1, 0, upper);
     this.#leafLowerBounds.splice(at + 1, 0, this.keyOf(upper.entries[0]!));
     this.#extendLeafPrefix(at);
     this.#extendLeafPrefix(at + 1);
+  }
+
+  /** Allocating memory outside the heap is slow, so a large memtable does it for several leaves at once. */
+  #newLeaf(): Leaf {
+    if (this.#spareLeaves.length === 0)
+      this.#spareLeaves = newLeaves(Math.min(MAX_LEAVES_PER_ALLOCATION, this.#leaves.length));
+    return this.#spareLeaves.pop()!;
   }
 
   #extendLeafPrefix(at: number): void {
@@ -331,14 +337,15 @@ export class Memtable {
   }
 }
 
-function newLeaf(): Leaf {
-  const words = new Int32Array((1 + ABBREVIATED_KEY_WORDS) * LEAF_ENTRIES);
-  return {
-    entries: words.subarray(0, LEAF_ENTRIES),
-    abbreviations: words.subarray(LEAF_ENTRIES),
+function newLeaves(count: number): Leaf[] {
+  const leafBytes = 4 * (1 + ABBREVIATED_KEY_WORDS) * LEAF_ENTRIES;
+  const memory = new ArrayBuffer(count * leafBytes);
+  return Array.from({ length: count }, (_, at) => ({
+    entries: new Int32Array(memory, at * leafBytes, LEAF_ENTRIES),
+    abbreviations: new Int32Array(memory, at * leafBytes + 4 * LEAF_ENTRIES, ABBREVIATED_KEY_WORDS * LEAF_ENTRIES),
     prefixLength: 0,
     count: 0,
-  };
+  }));
 }
 
 /** Stores the first bytes, padded with zeros, as big-endian words. */

@@ -29,3 +29,21 @@ test('a memtable finds the newest entry of each key and stays sorted, with 1 to 
     keys.forEach(check);
   }
 });
+
+test('ascending keys fill their leaves, at the end of a memtable and before other keys', () => {
+  for (const laterKeys of [0, 1, 20, 500]) {
+    const memtable = new Memtable();
+    const keyAt = (family: string, n: number) => `${family}${String(n).padStart(5, '0')}` as Key;
+    const keys = [
+      ...Array.from({ length: laterKeys }, (_, n) => keyAt('h', n)),
+      ...Array.from({ length: 10_000 }, (_, n) => keyAt('d', n)),
+    ];
+    for (const key of keys) memtable.add([{ kind: 'delete', key }]);
+    for (const [entry, key] of keys.entries()) {
+      const place = { view: viewOf(Buffer.from(`${key}pad.`)), keyStart: 0, keyEnd: key.length };
+      assert.equal(memtable.find(key, place, memtable.count), entry);
+    }
+    // Keys that share the leaf are carried along, unless they fill half of it.
+    if (laterKeys < 64) assert.ok(memtable.leaves.length < 100, `${memtable.leaves.length} leaves`);
+  }
+});
