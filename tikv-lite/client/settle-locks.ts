@@ -59,10 +59,16 @@ export async function scanAndResolveLocks(
   const [passed, checked] = [new Set<Ts>(), new Set<Ts>()];
   /** The transactions whose locks were resolved in the whole region. */
   const cleared = new Set<Ts>();
-  for (let range: KeyRange | undefined = selection.within ?? region.range; range !== undefined;) {
+  // The first lock often ends the scan, and a store may have to pass all locks of another transaction to find a second.
+  let limit = stopsAtLarge ? 1 : LOCKS_PER_PAGE;
+  for (
+    let range: KeyRange | undefined = selection.within ?? region.range;
+    range !== undefined;
+    limit = LOCKS_PER_PAGE
+  ) {
     const { end }: KeyRange = range;
-    const locks: readonly LockInfo[] = await region.scanLocks(range, LOCKS_PER_PAGE, upTo, only, !withPessimistic);
-    range = rangeAfterPage(range, locks, LOCKS_PER_PAGE);
+    const locks: readonly LockInfo[] = await region.scanLocks(range, limit, upTo, only, !withPessimistic);
+    range = rangeAfterPage(range, locks, limit);
     for (const lock of locks) {
       const { startTs, txnSize } = lock;
       if (passed.has(startTs) || (only !== undefined && startTs !== only)) continue;
