@@ -63,6 +63,12 @@ export class RangeMap<V> {
     const { start } = range;
     const end = endOf(range);
     if (start >= end) return;
+    const next = this.#segments.getPairOrNextHigher(start)?.[1];
+    if (next === undefined || next.start > end) {
+      const value = change(undefined);
+      if (value !== undefined) this.#segments.set(end, { start, end, value });
+      return;
+    }
     const old = this.#segmentsTouching(start, end);
     const pieces: Segment<V>[] = [];
     let at = start;

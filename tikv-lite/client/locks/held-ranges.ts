@@ -67,6 +67,7 @@ export class HeldRanges {
   withoutHeldEnds(lock: RangeLock, readTs: Ts): RangeLock {
     if (this.#ranges.size <= MAX_WALKED_RANGES || this.#newestTs > readTs) return lock;
     if (this.#unions === undefined) {
+      if (!this.overlaps(lock.range)) return lock;
       this.#unions = new Map(RANGE_LOCK_MODES.map((mode) => [mode, new RangeMap<true>(() => true)]));
       for (const held of this.locks()) this.#addToUnions(held);
     }

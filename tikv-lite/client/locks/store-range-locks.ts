@@ -77,10 +77,12 @@ export class StoreRangeLocks implements RangeLocks {
     const { waiter } = this.#owner;
     let sinceTs = readTs;
     const missing: RangeLock[] = [];
+    const areAllNew =
+      wanted.length > 1 && !this.held.overlaps({ start: wanted[0]!.range.start, end: wanted.at(-1)!.range.end });
     for (const whole of wanted) {
-      const lock = this.held.withoutHeldEnds(whole, readTs);
+      const lock = areAllNew ? whole : this.held.withoutHeldEnds(whole, readTs);
       if (lock.range.start >= endOf(lock.range)) continue;
-      const held = this.held.unchangedSinceTs(lock);
+      const held = areAllNew ? undefined : this.held.unchangedSinceTs(lock);
       if (held === undefined) missing.push(lock);
       else if (held > sinceTs) sinceTs = held;
     }
