@@ -386,27 +386,30 @@ export function truncateToPrefix(value: Datum, type: FieldType, prefixLength: nu
 
 /** Returns the handle of a row in a clustered table, which is its encoded primary key. `row[i]` is table column i. */
 export function encodeCommonHandle(table: TableInfo, row: readonly Datum[], zone: TimeZone): Handle {
-  const primary = table.indexes.find((index) => index.primary);
-  assert(primary !== undefined, 'a clustered table has a primary key');
-  return encodeHandleValues(
-    table,
-    primary.columns.map((part) => row[part.columnOffset] ?? null),
-    zone,
-  );
+  let handle = '';
+  for (const part of primaryPartsOf(table))
+    handle += encodeHandlePart(table, part, row[part.columnOffset] ?? null, zone);
+  return handle;
 }
 
 /**
  * Encodes the leading primary key values as a common handle or a prefix of one. Handles are always in ascending order.
  */
 export function encodeHandleValues(table: TableInfo, values: readonly Datum[], zone: TimeZone): Handle {
-  const primary = table.indexes.find((index) => index.primary);
+  const parts = primaryPartsOf(table);
+  assert(values.length <= parts.length, 'a handle value has a primary key column');
   let handle = '';
-  values.forEach((value, i) => {
-    const part = primary?.columns[i];
-    const column = part && table.columns[part.columnOffset];
-    assert(part !== undefined && column !== undefined, 'a handle value has a primary key column');
-    const datum = columnValueToKeyDatum(value, column.type, part.prefixLength, zone);
-    handle += encodeKeyPart(datum, column.type, false);
-  });
+  for (let i = 0; i < values.length; i++) handle += encodeHandlePart(table, parts[i]!, values[i] ?? null, zone);
   return handle;
+}
+
+function primaryPartsOf({ indexes }: TableInfo): IndexInfo['columns'] {
+  const primary = indexes.find((index) => index.primary);
+  assert(primary !== undefined, 'a clustered table has a primary key');
+  return primary.columns;
+}
+
+function encodeHandlePart(table: TableInfo, part: IndexInfo['columns'][number], value: Datum, zone: TimeZone): string {
+  const { type } = table.columns[part.columnOffset]!;
+  return encodeKeyPart(columnValueToKeyDatum(value, type, part.prefixLength, zone), type, false);
 }

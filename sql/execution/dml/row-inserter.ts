@@ -439,8 +439,8 @@ export class RowInserter {
     }
   }
 
-  #hasHighestKey({ handle }: NewRow): boolean {
-    return this.#ascendingKeys?.advanceIfGreater(this.#rowChanger.writer.codec.recordKey(handle)) === true;
+  #hasHighestKey({ key }: NewRow): boolean {
+    return this.#ascendingKeys?.advanceIfGreater(key) === true;
   }
 
   /* ---------------------------------------------------------------- building rows */

@@ -248,7 +248,7 @@ export interface MetadataRecordPosition {
  */
 export function binlogMetadataKey({ startTs, order }: MetadataRecordPosition, note: BinlogMetadataRecord): Key {
   const name = note.kind === 'image' ? `${ROW_IMAGE_KEY_TAG}${note.key}` : (note.kind[0] as string);
-  return `${BINLOG_NOTE_PREFIX}${encodeUint64(startTs)}${encodeUint64(BigInt(order))}${name}` as Key;
+  return `${BINLOG_NOTE_PREFIX}${encodeUint64(startTs)}${encodeUint64(order)}${name}` as Key;
 }
 
 export function putBinlogMetadata(transaction: Transaction, order: StatementOrder, note: BinlogMetadataRecord): void {

@@ -53,6 +53,8 @@ import { KEYS_PER_LOCK_REQUEST, type WriteSession } from './write-session.ts';
  * A row to be inserted, with its index entries encoded once: one per index of the codec, followed by its `MultiValuedIndexEntry`s.
  */
 export interface NewRow extends StoredRow {
+  /** The key of its record. */
+  readonly key: Key;
   readonly entries: readonly IndexEntry[];
 }
 
@@ -122,8 +124,9 @@ export class TableWriter {
   encode(session: WriteSession, row: StoredRow): NewRow {
     const { handle, values } = row;
     const entries = this.codec.indexes.map((index) => index.encode(values, handle, session.zone));
-    if (this.codec.arrays.length === 0) return { handle, values, entries };
-    return { handle, values, entries: [...entries, ...this.#arrayEntries(row, session.zone)] };
+    const key = this.codec.recordKey(handle);
+    if (this.codec.arrays.length === 0) return { handle, values, key, entries };
+    return { handle, values, key, entries: [...entries, ...this.#arrayEntries(row, session.zone)] };
   }
 
   #arrayEntries({ values, handle }: StoredRow, zone: TimeZone): readonly MultiValuedIndexEntry[] {
@@ -165,13 +168,19 @@ export class TableWriter {
     if (this.#seeksEqualKeys(session)) return 0;
     const { transaction, forUpdateTs } = session;
     const claims = new Map<IndexCodec | undefined, Key[]>();
-    const claimed = new Set<Key>();
+    /** While the keys of each index ascend, none can be a duplicate. */
+    let claimed: Set<Key> | undefined;
+    const isTaken = ({ key, index }: UniqueKey): boolean => {
+      if (claimed === undefined && key <= (claims.get(index)?.at(-1) ?? ''))
+        claimed = new Set([...claims.values()].flat());
+      return claimed?.has(key) === true || transaction.buffered(key) !== undefined;
+    };
     let count = 0;
     for (const row of rows) {
       const keys = this.uniqueKeys(row);
-      if (keys.some(({ key }) => claimed.has(key) || transaction.buffered(key) !== undefined)) break;
+      if (keys.some(isTaken)) break;
       for (const { key, index } of keys) {
-        claimed.add(key);
+        claimed?.add(key);
         appendTo(claims, index, key);
       }
       count++;
@@ -190,7 +199,7 @@ export class TableWriter {
   put(session: WriteSession, row: NewRow): ValueOrPromise<void> {
     const { transaction, zone } = session;
     const order = this.#beginRowChange(session, 'insert');
-    this.#changeRecord(session, row.handle, this.codec.encodeRow(row.values, zone), order);
+    this.#changeRecord(session, row.key, this.codec.encodeRow(row.values, zone), order);
     for (const { key, value } of row.entries) transaction.put(key, value);
     this.note(transaction, row.handle);
     return this.#changeFulltextEntries(session, undefined, row);
@@ -205,8 +214,7 @@ export class TableWriter {
     return order;
   }
 
-  #changeRecord(session: WriteSession, handle: Handle, value: Uint8Array | undefined, order: StatementOrder): void {
-    const key = this.codec.recordKey(handle);
+  #changeRecord(session: WriteSession, key: Key, value: Uint8Array | undefined, order: StatementOrder): void {
     session.writeRecord(key, value, order);
     if (this.#hasNonTemporaryIndexes) session.statement.transaction.noteWrite?.(this, key);
   }
@@ -249,7 +257,7 @@ export class TableWriter {
     const { transaction, zone } = session;
     const { codec } = this;
     const order = this.#beginRowChange(session, 'insert');
-    const record = codec.recordKey(row.handle);
+    const record = row.key;
     const value = codec.encodeRow(row.values, zone);
     if (this.codec.hasRowId) transaction.put(record, value, order);
     else if (transaction.insertUnlocked?.(record, value, order) !== undefined) throw keyExistsError(record);
@@ -384,8 +392,9 @@ export class TableWriter {
   replace(session: WriteSession, { before, after, entries }: RowChange): ValueOrPromise<void> {
     const { transaction, zone } = session;
     const order = this.#beginRowChange(session, 'update');
-    if (before.handle !== after.handle) this.#changeRecord(session, before.handle, undefined, order);
-    this.#changeRecord(session, after.handle, this.codec.encodeRow(after.values, zone), order);
+    if (before.handle !== after.handle)
+      this.#changeRecord(session, this.codec.recordKey(before.handle), undefined, order);
+    this.#changeRecord(session, this.codec.recordKey(after.handle), this.codec.encodeRow(after.values, zone), order);
     this.note(transaction, after.handle);
     if (before.handle !== after.handle) this.note(transaction, before.handle);
     for (const { before: old, after: next } of entries) {
@@ -421,7 +430,7 @@ export class TableWriter {
   #deleteRow(session: WriteSession, row: StoredRow): void {
     const { transaction, zone } = session;
     const order = this.#beginRowChange(session, 'delete');
-    this.#changeRecord(session, row.handle, undefined, order);
+    this.#changeRecord(session, this.codec.recordKey(row.handle), undefined, order);
     this.note(transaction, row.handle);
     for (const key of this.#entryKeys(row, zone)) this.#deleteEntry(session, key);
     for (const index of this.codec.fading) transaction.delete(index.encodeKey(row.values, row.handle, zone));
@@ -514,7 +523,7 @@ export class TableWriter {
   /** Returns the row's unique keys in the order in which they are checked, with the record key first. */
   uniqueKeys(row: NewRow): UniqueKey[] {
     const keys: UniqueKey[] = [];
-    if (!this.codec.hasRowId) keys.push({ key: this.codec.recordKey(row.handle), index: undefined });
+    if (!this.codec.hasRowId) keys.push({ key: row.key, index: undefined });
     if (!this.codec.hasUniqueIndex) return keys;
     for (let i = 0; i < row.entries.length; i++) {
       const entry = row.entries[i] as IndexEntry;
