@@ -80,7 +80,9 @@ async function openOwnStorage(
     advanceElsewhere: threads?.storage.reads.advance,
     localPd: pd,
   };
-  const storage = opened.add(await openStorage({ host: node.host, oracle: pd, clock, timers, gc, notices }));
+  const storage = opened.add(
+    await openStorage({ host: node.host, oracle: pd, clock, timers, gc, notices, cleansUpAfterReply: true }),
+  );
   return { storage, garbage, threads };
 }
 

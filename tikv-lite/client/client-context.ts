@@ -92,6 +92,7 @@ export function fastPathResult<T>({ traits, timers }: ClientContext, result: Pro
  */
 export class BackgroundWork {
   readonly #running = new Set<Promise<unknown>>();
+  #lastLargeCleanup = Promise.resolve();
 
   /**
    * Runs `work` in the background, or returns its promise if the limit is reached. Errors are ignored, because leftover
@@ -103,6 +104,13 @@ export class BackgroundWork {
     this.#running.add(running);
     void running.finally(() => this.#running.delete(running));
     return undefined;
+  }
+
+  /** Records the cleanup of a large transaction's locks, and returns the previous one. */
+  followLargeCleanup(cleanup: Promise<void>): Promise<void> {
+    const previous = this.#lastLargeCleanup;
+    this.#lastLargeCleanup = cleanup;
+    return previous;
   }
 
   async drain(): Promise<void> {

@@ -25,6 +25,8 @@ export interface StorageOptions {
   readonly gc?: GcOptions;
   /** Present if the store has clients on other threads. The caller closes it. */
   readonly notices?: ChangeNotices | undefined;
+  /** See `StoreTraits`. The library leaves it off, because every copy of a snapshot would have to clean up again. */
+  readonly cleansUpAfterReply?: boolean;
   /** For tests of the lock table; without a host. */
   readonly lockTable?: () => LockTable;
   /** For tests of the binlog: transactions commit order records, as they do on TiKV. */
@@ -57,8 +59,8 @@ export class LocalStorage extends ClientStorage {
   readonly #host: RegionHost;
 
   constructor(options: StorageOptions, host: RegionHost, garbage: SafePointLease) {
-    const { oracle, clock, timers, gc, recordsOrder = false } = options;
-    const traits = shoalTraits({ kind: 'in-process', hasShortcuts: host.hasFastPaths });
+    const { oracle, clock, timers, gc, cleansUpAfterReply, recordsOrder = false } = options;
+    const traits = shoalTraits({ kind: 'in-process', hasShortcuts: host.hasFastPaths, cleansUpAfterReply });
     super({ router: new LocalRouter(host, timers), traits, oracle, clock, timers, gc, garbage, recordsOrder });
     this.notices = options.notices;
     this.#host = host;

@@ -121,6 +121,7 @@ interface ClusterOptions {
   readonly splitKeys?: readonly Key[];
   /** With the cache that stores have in front of their engine. */
   readonly isCached?: boolean;
+  readonly cleansUpAfterReply?: boolean;
 }
 
 export async function openCluster(options: ClusterOptions = {}): Promise<Cluster> {
@@ -138,7 +139,8 @@ export async function openCluster(options: ClusterOptions = {}): Promise<Cluster
   const cached = { cachedRange: { start: keyOf('d'), end: keyOf('e') }, quotaBytes: 1 << 20 };
   const engine = options.isCached === true ? new CachedEngine(memory, cached) : memory;
   const regions = edges.map((start, i) => new MemoryRegion(i + 1, { start, end: edges[i + 1] }, engine));
-  const open = () => openStorage({ regions, oracle, clock: machine.clock, timers: machine.timers });
+  const { cleansUpAfterReply = false } = options;
+  const open = () => openStorage({ regions, oracle, clock: machine.clock, timers: machine.timers, cleansUpAfterReply });
   const cluster: Cluster = {
     world,
     machine,

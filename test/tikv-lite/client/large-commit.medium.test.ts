@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { cooperativeSort, type Key, keyOf, yieldNow } from '../../../base/index.ts';
-import { familyRange, STATUS_FAMILY } from '../../../tikv-lite/mvcc/keys.ts';
+import { familyRange, LOCK_FAMILY, STATUS_FAMILY } from '../../../tikv-lite/mvcc/keys.ts';
 import { bytes, type Cluster, openCluster, read, text, write } from './cluster.ts';
 
 const KEYS = 10_000;
@@ -31,12 +31,35 @@ for (const mode of ['pessimistic', 'optimistic'] as const) {
   });
 }
 
-test('in a single process, a large commit returns after its locks are gone', async () => {
+test('in the library, a large commit returns after its locks are gone', async () => {
   const cluster = await openCluster({ splits: ['m'] });
   const txn = await cluster.begin('optimistic');
   for (const name of names) txn.put(keyOf(name), bytes(name));
   const locksAtReturn = Promise.resolve(txn.commit()).then(() => cluster.storage.state.locks);
   assert.equal(await cluster.world.settle(locksAtReturn), 0);
+});
+
+test('on a server, a large commit returns before its own locks are gone, and after those of the previous one', async () => {
+  const cluster = await openCluster({ cleansUpAfterReply: true });
+  const [first, second] = [await cluster.begin('optimistic'), await cluster.begin('optimistic')];
+  for (const name of names) first.put(keyOf(`1${name}`), bytes(name));
+  for (const name of names) second.put(keyOf(`2${name}`), bytes(name));
+  const lockedBy = async (): Promise<string[]> => {
+    const locks = await cluster.regions[0]!.read().scan(
+      familyRange(LOCK_FAMILY, { start: keyOf('') }),
+      2 * KEYS,
+      false,
+    );
+    return [...new Set(locks.map(({ key }) => key[1]!))];
+  };
+  const commitBoth = async (): Promise<string[][]> => {
+    await first.commit();
+    const afterFirst = await lockedBy();
+    await second.commit();
+    return [afterFirst, await lockedBy()];
+  };
+  assert.deepEqual(await cluster.world.settle(commitBoth()), [['1'], ['2']]);
+  assert.equal(await read(cluster, `2${names[1]}`), names[1]);
 });
 
 test('a large commit that fails on its last key leaves no data, no locks and one rollback record', async () => {

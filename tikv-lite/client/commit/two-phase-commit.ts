@@ -38,10 +38,10 @@ import type { CommitResult, CommitState, CommittingTransaction } from './commit-
 import { lockingKeys } from './mutations.ts';
 
 /**
- * A large transaction waits this long for the cleanup of its locks. This is backpressure for a client that sends one large
- * transaction after another.
+ * A large transaction waits this long for the cleanup of its locks, or of the previous one's. This is backpressure for a
+ * client that sends one large transaction after another.
  */
-const SECONDARIES_WAIT_MS = 3000;
+const CLEANUP_WAIT_MS = 3000;
 
 /** A commit of this size may outlast its lock TTL, so it sends heartbeats. */
 const HEARTBEAT_THRESHOLD_BYTES = 8 << 20;
@@ -128,12 +128,14 @@ export class TwoPhaseCommit implements HeartBeatSender {
       return { commitTs: this.#state.committing.startTs };
     }
     const committed = asyncTs === undefined ? await this.#commitPrimary() : this.#state.committedAt(asyncTs);
-    const { background, timers } = this.#state.context;
+    const { background, timers, traits } = this.#state.context;
     const finished = this.#commitAll(committed.commitTs).catch(reportIfBug);
     if (this.#state.large === undefined)
       this.#state.committing.ranges?.deferReleaseToCommits?.([...this.#prewrittenRegions], finished);
     await background.run(() => finished);
-    if (this.#state.large !== undefined) await withTimeout(timers, SECONDARIES_WAIT_MS, finished);
+    if (this.#state.large === undefined) return committed;
+    const awaited = traits.cleansUpAfterReply ? background.followLargeCleanup(finished) : finished;
+    await withTimeout(timers, CLEANUP_WAIT_MS, awaited);
     return committed;
   }
 

@@ -10,7 +10,8 @@ import type { TransactionTraits } from './transaction-traits.ts';
 
 export type ShoalDeployment =
   /** `hasShortcuts` is false if the store has its fast paths turned off. */
-  { readonly kind: 'in-process'; readonly hasShortcuts: boolean } | { readonly kind: 'cluster' };
+  | { readonly kind: 'in-process'; readonly hasShortcuts: boolean; readonly cleansUpAfterReply?: boolean | undefined }
+  | { readonly kind: 'cluster' };
 
 export function shoalTraits(deployment: ShoalDeployment): TransactionTraits {
   const isCluster = deployment.kind === 'cluster';
@@ -38,6 +39,7 @@ export function shoalTraits(deployment: ShoalDeployment): TransactionTraits {
     prewriteBatches: { keys: 512, bytes: 128 * 1024, atOnce: 16, chunkRequests: 1, chunks: 8 },
     // The stores queue the work themselves, and their change feeds need the outcome in every region.
     parallelResolves: 256,
+    cleansUpAfterReply: isCluster || deployment.cleansUpAfterReply === true,
     marksSecondaryCommits: isCluster,
     movesNotes: isCluster,
 

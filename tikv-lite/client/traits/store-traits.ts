@@ -57,6 +57,8 @@ export interface StoreTraits extends CommitCapabilities {
   readonly prewriteBatches: PrewriteBatchLimits;
   /** The number of regions that are told the outcome of a large transaction at a time. */
   readonly parallelResolves: number;
+  /** A large commit returns before its locks are gone. It waits for those of the previous one instead. */
+  readonly cleansUpAfterReply: boolean;
   /** Commits of secondary keys are marked as such, so that the stores may defer them. */
   readonly marksSecondaryCommits: boolean;
   /** Binlog notes may be committed beside the rows, which saves a region (`../commit/table-notes.ts`). */

@@ -39,6 +39,7 @@ export function tikvTraits(dialect: TikvDialect | undefined): TransactionTraits 
     // The requests have client-go's size.
     prewriteBatches: { keys: 1024, bytes: 16 * 1024, atOnce: 16, chunkRequests: 16, chunks: 1 },
     parallelResolves: PARALLEL_REGIONS,
+    cleansUpAfterReply: false,
     marksSecondaryCommits: false,
     movesNotes: false,
 
