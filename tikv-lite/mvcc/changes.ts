@@ -42,6 +42,12 @@ export interface LockChange {
   readonly replaced?: Lock | undefined;
 }
 
+/** One pessimistic lock in memory on many keys that had none. */
+export interface LockBatch {
+  readonly keys: readonly Key[];
+  readonly lock: Lock;
+}
+
 export interface CommittedVersion extends Omit<Version, 'status'> {
   readonly kind: 'put' | 'delete';
 }
@@ -64,6 +70,8 @@ export class Changes {
   readonly locks: LockChange[] = [];
   /** The prewrite locks of a large transaction, in addition to `locks`. They replace at most its pessimistic locks. */
   storedLocks: readonly LockGroup[] | undefined;
+  /** In addition to `locks`. */
+  lockBatch: LockBatch | undefined;
   readonly growths: RecordCountDelta[] = [];
   /** Bytes the operations will take in the log, roughly. */
   sizeBytes = 0;

@@ -15,6 +15,7 @@ import {
   type Key,
   type KeyRange,
   type KvPair,
+  nextKey,
   suppressUnhandled,
   type Ts,
   type ValueOrPromise,
@@ -36,8 +37,15 @@ import {
 /** Locks by key: prewrite locks and pessimistic ones. */
 export interface LockView {
   get(key: Key): Lock | undefined;
+  /** Returns false only if `get` finds no lock from `first` to `last`. */
+  overlaps?(first: Key, last: Key): boolean;
   /** The locks that are stored only in the `l` family. */
-  readonly stored?: { get(kv: KvReader, key: Key): Lock | undefined } | undefined;
+  readonly stored?: StoredLockView | undefined;
+}
+
+interface StoredLockView {
+  get(kv: KvReader, key: Key): Lock | undefined;
+  overlaps(first: Key, last: Key): boolean;
 }
 
 /** The outcome of one transaction on one key. */
@@ -87,6 +95,13 @@ export class MvccReader {
     return this.#locks.get(key) ?? this.#locks.stored?.get(this.#kv, key);
   }
 
+  /** Returns true only if no key from `first` to `last` is locked. */
+  isUnlockedBetween(first: Key, last: Key): boolean {
+    const locks = this.#locks;
+    if (locks.overlaps?.(first, last) !== false) return false;
+    return locks.stored?.overlaps(first, last) !== true || this.#hasNoRecords(lockKey(first), lockKey(last));
+  }
+
   /** The lock with its value, from the `l` record where the lock table left it out. */
   lockWithValue(key: Key, lock: Lock): Lock {
     if (lock.kind !== 'put' || lock.value !== undefined) return lock;
@@ -117,7 +132,11 @@ export class MvccReader {
 
   /** Returns whether nothing was ever committed or rolled back on any key from `first` to `last`. */
   isEmptyBetween(first: Key, last: Key): boolean {
-    return this.page({ start: dataKey(first), end: `${dataKey(last)}\0` as Key }, 1).length === 0;
+    return this.#hasNoRecords(dataKey(first), dataKey(last));
+  }
+
+  #hasNoRecords(first: Key, last: Key): boolean {
+    return this.page({ start: first, end: nextKey(last) }, 1).length === 0;
   }
 
   status(key: Key, startTs: Ts): TransactionStatus | undefined {

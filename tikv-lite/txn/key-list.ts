@@ -4,7 +4,7 @@
  */
 
 import type { Key } from '../../base/index.ts';
-import { newKeyTree } from '../kv/key-tree.ts';
+import { ABOVE_ALL_KEYS, newKeyTree } from '../kv/key-tree.ts';
 
 const CHUNK_KEYS = 256;
 
@@ -17,13 +17,22 @@ interface Chunk {
 export class KeyList {
   readonly #chunks: Chunk[] = [];
   #length = 0;
+  #least = ABOVE_ALL_KEYS;
+  #greatest = '' as Key;
 
   /** The number of keys that were added, including those that `page` has dropped. */
   get length(): number {
     return this.#length;
   }
 
+  /** Returns false only if there is no key from `first` to `last`. */
+  overlaps(first: Key, last: Key): boolean {
+    return first <= this.#greatest && last >= this.#least;
+  }
+
   add(key: Key): void {
+    if (key > this.#greatest) this.#greatest = key;
+    if (key < this.#least) this.#least = key;
     const chunk = this.#length++ % CHUNK_KEYS === 0 ? undefined : this.#chunks.at(-1);
     if (chunk === undefined) {
       this.#chunks.push({ keys: [key], least: key, greatest: key });

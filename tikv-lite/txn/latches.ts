@@ -11,7 +11,7 @@
  */
 
 import { appendTo, assert, GcFriendlyMap, type Key } from '../../base/index.ts';
-import { hasKey, isAscending } from './sorted-keys.ts';
+import { hasKey, isAscending } from '../kv/sorted-keys.ts';
 
 /** A ticket with at least this many sorted keys is stored as one unit. */
 const BULK_LATCH_MIN_KEYS = 64;

@@ -7,6 +7,7 @@
 import { chain, isPromise, type Key, NO_TS, type Ts, type ValueOrPromise } from '../../base/index.ts';
 import type { KvReader } from '../kv/kv-engine.ts';
 import { Changes } from '../mvcc/changes.ts';
+import type { CommandResult } from '../mvcc/commands/commit.ts';
 import {
   type PessimisticLockRequest,
   type PessimisticLockResult,
@@ -74,20 +75,27 @@ export class LeaderLocks {
 
   lockAll(request: PessimisticLockAllRequest): ValueOrPromise<OkOrFailed> {
     const { keys, startTs } = request;
-    const locked = this.#context.writes.runAndWrite(
-      keys,
-      (reader) =>
-        this.#firstRangeLockConflict(keys, startTs) ??
-        pessimisticLockAll(reader, this.#context.maxTs, request, {
-          isPersisted: this.isHandingOver,
-          areUntouched: this.#context.writes.newest.areWritesOlderThan(keys, startTs),
-        }),
-      toOkOrFailed,
-    );
+    const locked = this.#context.writes.runAndWrite(keys, (reader) => this.#tryLockAll(reader, request), toOkOrFailed);
     return chain(locked, (done) => {
       if (done.kind === 'ok') for (const key of keys) this.#context.waits.holderChanged(key, startTs);
       return done;
     });
+  }
+
+  /** Locks in memory take effect at once, so that no range lock is granted after the check and before them. */
+  #tryLockAll(reader: MvccReader, request: PessimisticLockAllRequest): CommandResult {
+    const { hasShortcuts, maxTs, writes } = this.#context;
+    const { keys, startTs } = request;
+    const result =
+      this.#firstRangeLockConflict(keys, startTs) ??
+      pessimisticLockAll(reader, maxTs, request, {
+        isPersisted: this.isHandingOver,
+        areUntouched: writes.newest.areWritesOlderThan(keys, startTs),
+        readsEveryKey: !hasShortcuts,
+      });
+    if (result.kind === 'failed' || result.changes.operations.length > 0) return result;
+    writes.applyLocks(result.changes);
+    return { kind: 'ok', changes: new Changes() };
   }
 
   #firstRangeLockConflict(keys: readonly Key[], startTs: Ts): Failed | undefined {

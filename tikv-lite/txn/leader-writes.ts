@@ -294,6 +294,7 @@ export class LeaderWrites implements CommitTarget {
   applyLocks(changes: Changes): void {
     const { locks } = this.#context;
     if (changes.storedLocks !== undefined) for (const group of changes.storedLocks) locks.applyStored(group);
+    if (changes.lockBatch !== undefined) locks.applyBatch(changes.lockBatch);
     let haveStoredGone = false;
     for (const change of changes.locks) {
       locks.apply(change);

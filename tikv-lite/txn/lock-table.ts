@@ -9,7 +9,7 @@
 
 import { assert, type Key, type KeyRange, nextKey, type Ts } from '../../base/index.ts';
 import { type BoundedRange, endOf, isSingleKey, type KeyTree, newKeyTree, rangeContains } from '../kv/key-tree.ts';
-import type { LockChange } from '../mvcc/changes.ts';
+import type { LockBatch, LockChange } from '../mvcc/changes.ts';
 import { type Lock, type LockedKey, type LockInfo, lockInfo } from '../mvcc/lock.ts';
 import { type BypassedLocks, blocksRead } from '../mvcc/read.ts';
 import type { LockView } from '../mvcc/reader.ts';
@@ -41,6 +41,13 @@ export class LockTable implements LockView {
   /** Ignores the locks in `stored`. */
   get(key: Key): Lock | undefined {
     return this.prewriteOrOnePhaseLock(key) ?? this.#pessimistic.get(key);
+  }
+
+  /** Returns false only if no key from `first` to `last` is locked. Ignores the locks in `stored`. */
+  overlaps(first: Key, last: Key): boolean {
+    const written = this.#writtenLocksByKey.getPairOrNextHigher(first)?.[0];
+    if ((written !== undefined && written <= last) || this.#pessimistic.overlaps(first, last)) return true;
+    return this.#onePhase.entries({ start: first, end: nextKey(last) }, 1).next().done !== true;
   }
 
   /** The prewrite lock or guard on the key. */
@@ -85,6 +92,10 @@ export class LockTable implements LockView {
     if (lock === undefined) {
       if (this.#writtenLocksByKey.size > 0) this.#writtenLocksByKey.delete(key);
     } else this.publish(key, lock);
+  }
+
+  applyBatch({ keys, lock }: LockBatch): void {
+    this.#pessimistic.addAll(keys, lock);
   }
 
   applyStored({ model, mutations }: LockGroup): void {

@@ -6,9 +6,9 @@
 
 import { type Key, type KeyRange, lowerBound, nextKey, type Ts } from '../../base/index.ts';
 import { type BoundedRange, endOf } from '../kv/key-tree.ts';
+import { hasKey, isAscending } from '../kv/sorted-keys.ts';
 import type { Lock, LockedKey } from '../mvcc/lock.ts';
 import { type BypassedLocks, blocksRead } from '../mvcc/read.ts';
-import { hasKey, isAscending } from './sorted-keys.ts';
 
 export interface InFlightCommitLocks {
   readonly lock: Lock;

@@ -153,8 +153,12 @@ export class StoredLocks {
   }
 
   mayContain(key: Key): boolean {
-    if (this.#spans.size === 0) return false;
-    for (const { first, last } of this.#spans.values()) if (key >= first && key <= last) return true;
+    return this.#spans.size > 0 && this.overlaps(key, key);
+  }
+
+  /** Returns false only if no key from `first` to `last` has such a lock. */
+  overlaps(first: Key, last: Key): boolean {
+    for (const span of this.#spans.values()) if (first <= span.last && last >= span.first) return true;
     return false;
   }
 

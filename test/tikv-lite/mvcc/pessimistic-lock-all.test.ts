@@ -9,7 +9,11 @@ const REQUEST = { keys: ['a', 'b', 'c'].map(keyOf), primary: keyOf('a'), startTs
 
 function lockAll(space: KeySpace, forUpdateTs: number, { shouldNotExist = false, isPersisted = false } = {}) {
   const request = { ...REQUEST, forUpdateTs: ts(forUpdateTs), shouldNotExist };
-  return pessimisticLockAll(space.reader, space.maxTs, request, { isPersisted, areUntouched: false });
+  return pessimisticLockAll(space.reader, space.maxTs, request, {
+    isPersisted,
+    areUntouched: false,
+    readsEveryKey: false,
+  });
 }
 
 const OBSTACLES: readonly (readonly [string, (space: KeySpace) => void, string, boolean?])[] = [

@@ -8,6 +8,7 @@ import { encodeIntHandle, recordKey, recordRange } from '../../../engine/index.t
 import { MemoryEngine, MemoryStore, openStandaloneStore, openStorage, type Storage } from '../../../tikv-lite/index.ts';
 import { TransientMemtable } from '../../../tikv-lite/leveldb/transient-memtable.ts';
 import { dataKey } from '../../../tikv-lite/mvcc/keys.ts';
+import { MvccReader } from '../../../tikv-lite/mvcc/reader.ts';
 import { commitTsOf } from '../../../tikv-lite/mvcc/version.ts';
 import { TableWriteTimes } from '../../../tikv-lite/txn/table-write-times.ts';
 import { TransactionRegion } from '../../../tikv-lite/txn/transaction-region.ts';
@@ -39,6 +40,7 @@ async function usedShortcuts(t: TestContext, shortcuts: boolean): Promise<Record
   const { engine } = node.store;
   const locks = t.mock.method(TransactionRegion.prototype, 'pessimisticLock').mock;
   const unchangedTables = t.mock.method(TableWriteTimes.prototype, 'areWritesOlderThan').mock;
+  const lockProbes = t.mock.method(MvccReader.prototype, 'isUnlockedBetween').mock;
   const writes = t.mock.method(engine, 'write').mock;
 
   const transient = t.mock.method(TransientMemtable.prototype, 'admit').mock;
@@ -70,6 +72,7 @@ async function usedShortcuts(t: TestContext, shortcuts: boolean): Promise<Record
     rowCounts: storage.snapshot(await storage.currentTs()).countRecords?.(8 as TableId) !== undefined,
     tableWriteTimes: unchangedTables.calls.some(({ result }) => result),
     rangeProbe: wroteSortedBatch,
+    lockProbe: lockProbes.callCount() > 0,
     knownValues: locks.calls.filter((call) => call.arguments[0].returnValues).length === 1,
     transientLocks: transient.callCount() > 0,
     ingestion: commitTsOf(engine.get(dataKey(bulkKey!))!) === NO_TS,

@@ -6,7 +6,9 @@ import {
   chain,
   type Key,
   keyOf,
+  MIN_KEY,
   NO_TS,
+  nextKey,
   type PeerId,
   type RegionId,
   type Ts,
@@ -17,6 +19,7 @@ import { toKeyOperations } from '../../../tikv-lite/kv/sorted-batch.ts';
 import { dataKey, lockKey, statusKey } from '../../../tikv-lite/mvcc/keys.ts';
 import { commitTsOf, decodeStatus, newestStatusOf } from '../../../tikv-lite/mvcc/version.ts';
 import { regionKeyOf } from '../../../tikv-lite/raftstore/region-keys.ts';
+import { LockTable } from '../../../tikv-lite/txn/lock-table.ts';
 import { TransactionRegion } from '../../../tikv-lite/txn/transaction-region.ts';
 import { Folding } from '../feed/folding.ts';
 import { contentsAt, LoneHost } from '../feed/lone-host.ts';
@@ -144,6 +147,39 @@ for (const rows of [ROWS, 3 * ROWS]) {
       assert.ok(host.store.statistics.appliedEntries - appliedEntries < rows / 150);
       assert.equal(host.storage.state.locks, 0);
     }
+  });
+}
+
+for (const rows of [ROWS, 3 * ROWS]) {
+  const keys = Array.from({ length: rows }, (_, i) => keyOf(`row${String(i).padStart(5, '0')}`));
+
+  test(`locking ${rows} ascending new keys looks up no key but the first of each request`, async (t) => {
+    const host = new Host(1);
+    await host.open();
+    const txn = await host.begin();
+    const [reads, lookups] = [t.mock.method(host.memory, 'get').mock, t.mock.method(LockTable.prototype, 'get').mock];
+    const options = { forUpdateTs: txn.startTs, waitTimeoutMs: 0, shouldNotExist: true };
+    await host.settle(Promise.resolve(txn.lockKeys(keys, options)));
+    assert.ok(reads.callCount() + lookups.callCount() < rows / 100);
+    assert.equal(host.storage.state.locks, rows);
+    await assert.rejects(host.lock(await host.begin(), [keys[1000]!]), { kind: 'lock-not-available' });
+    await host.lock(await host.begin(), [nextKey(keys[1000]!)]);
+  });
+
+  test(`the feed asks about a large transaction without passing the ${rows} locks of another`, async (t) => {
+    const host = new Host(1);
+    await host.open();
+    const { promise: resumed, resolve: resume } = withResolvers();
+    void host.lone.node.host.concurrency.oneLockCleanupAtATime(() => resumed);
+    const [around, between] = [await host.begin(), await host.begin()];
+    for (const name of ['a', 'b', ...NAMES.map((row) => `z${row}`)]) around.put(keyOf(name), Buffer.from(NEW));
+    for (const key of keys) between.put(key, Buffer.from(NEW));
+    await host.commit(around);
+    await host.commit(between);
+    const scans = t.mock.method(host.memory, 'scan').mock;
+    await host.settle(host.storage.resolveLocks({ start: MIN_KEY }, around.startTs));
+    assert.ok(scans.callCount() < 10, `${scans.callCount()} scans`);
+    resume();
   });
 }
 

@@ -4,15 +4,16 @@
  * mutations on demand.
  */
 
-import { cooperativeSort, type Key, type Ts, type YieldPoint } from '../../../base/index.ts';
+import { cooperativeSort, type Key, type YieldPoint } from '../../../base/index.ts';
 import type { Mutation } from '../../mvcc/commands/prewrite.ts';
+import type { ReadonlyLockedKeys } from '../locks/locked-keys.ts';
 import type { BufferedWrite, Membuffer } from '../membuffer.ts';
 import type { PackedWrites } from '../packed-writes.ts';
 
 export interface Writes {
   readonly isPessimistic: boolean;
   readonly buffer: Membuffer;
-  readonly locked: ReadonlyMap<Key, Ts> | undefined;
+  readonly locked: ReadonlyLockedKeys | undefined;
 }
 
 /** The mutations of a large transaction. Some writes cancel out, so a slice may have fewer mutations than keys. */
@@ -72,10 +73,10 @@ function endOfChunk(from: number, limit: number, maxBytes: number, lengthAt: (at
 }
 
 /** Records the next slice of locked keys, and returns whether it was the last. */
-function markNextLockedKeys(packed: PackedWrites, rest: MapIterator<Key>): boolean {
+function markNextLockedKeys(packed: PackedWrites, rest: Iterator<Key>): boolean {
   let count = 0;
-  for (const key of rest) {
-    packed.noteLocked(key);
+  for (let next = rest.next(); next.done !== true; next = rest.next()) {
+    packed.noteLocked(next.value);
     if (++count === LOCKED_KEYS_PER_YIELD) return false;
   }
   return true;

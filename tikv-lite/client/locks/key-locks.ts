@@ -33,6 +33,7 @@ import {
 import { SHARED_MIN_COMMIT_TS } from '../tikv-locks/lock-probe.ts';
 import { lockBatchAt } from './lock-batch.ts';
 import type { LockWaiter, WaitLimit } from './lock-waiter.ts';
+import { LockedKeys, type ReadonlyLockedKeys } from './locked-keys.ts';
 import type { RangeLocks } from './range-locks.ts';
 import { releaseLocks } from './release-locks.ts';
 import { TentativeLocks } from './tentative-locks.ts';
@@ -108,8 +109,7 @@ export class KeyLocks implements LockPrefetcher {
   readonly #startTs: Ts;
   readonly #buffer: Membuffer;
   readonly #waiter: LockWaiter;
-  /** Locked keys with the for_update_ts of their locks. */
-  #locked: Map<Key, Ts> | undefined;
+  #locked: LockedKeys | undefined;
   readonly #shared: SharedKeyLocks | undefined;
   #primary: Key | undefined;
   #tentative: TentativeLocks | undefined;
@@ -129,7 +129,7 @@ export class KeyLocks implements LockPrefetcher {
   }
 
   /** The locked keys with the for_update_ts of their locks, or undefined if there are none. */
-  get locked(): ReadonlyMap<Key, Ts> | undefined {
+  get locked(): ReadonlyLockedKeys | undefined {
     return this.#locked;
   }
 
@@ -260,7 +260,9 @@ export class KeyLocks implements LockPrefetcher {
     }
     if (reply.kind === 'failed') return keys.find((key) => key === keyOf(reply.error)) ?? first;
     if (this.#transaction.isFinished) return this.#releaseLocksGrantedAfterEnd(keys);
-    for (const key of keys) this.#recordLock(key, forUpdateTs, locking);
+    const locked = this.#locked ?? this.#initializePrimaryLock(first);
+    if (this.#shared !== undefined) for (const key of keys) this.#shared.onLocked(key, locked.get(key), locking);
+    locked.setAll(keys, forUpdateTs);
     locking.locked.push(...keys);
     return undefined;
   }
@@ -454,9 +456,9 @@ export class KeyLocks implements LockPrefetcher {
     if (value !== undefined) locking.values.set(key, value);
   }
 
-  #initializePrimaryLock(primary: Key): Map<Key, Ts> {
+  #initializePrimaryLock(primary: Key): LockedKeys {
     assert(this.#transaction.mode === 'pessimistic', 'only a pessimistic transaction holds locks');
-    this.#locked = new Map();
+    this.#locked = new LockedKeys();
     this.#primary = primary;
     this.#context.heartBeats.add(this.#transaction);
     return this.#locked;
@@ -572,7 +574,7 @@ export class KeyLocks implements LockPrefetcher {
     const { keys, options } = locking;
     // A commit of new keys does not look at what a key holds, so a lock record would replace an existing value.
     if (!this.#owner.writesNewKeys) {
-      this.#locked ??= new Map();
+      this.#locked ??= new LockedKeys();
       for (const key of keys) this.#locked.set(key, this.#startTs);
     }
     if (options.returnValues !== true && options.shouldNotExist !== true)

@@ -34,6 +34,7 @@ import type {
 import type { TransactionContext } from '../traits/transaction-traits.ts';
 import { KeyLocks, type LockingTransaction } from './key-locks.ts';
 import { LockWaiter, type WaitLimit } from './lock-waiter.ts';
+import type { ReadonlyLockedKeys } from './locked-keys.ts';
 import type { RangeLocks } from './range-locks.ts';
 
 /** The limit on announced writes, which only a transaction that keeps undoing its writes can reach. */
@@ -78,7 +79,7 @@ export class TransactionLocks implements TransactionRangeLocks {
   }
 
   /** The for_update_ts of each locked key. */
-  get locked(): ReadonlyMap<Key, Ts> | undefined {
+  get locked(): ReadonlyLockedKeys | undefined {
     return this.keyLocks?.locked;
   }
 

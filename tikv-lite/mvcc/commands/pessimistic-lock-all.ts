@@ -4,6 +4,7 @@
  */
 
 import type { Key } from '../../../base/index.ts';
+import { isAscending } from '../../kv/sorted-keys.ts';
 import { Changes } from '../changes.ts';
 import { type Lock, lockInfo } from '../lock.ts';
 import type { MaxTs } from '../max-ts.ts';
@@ -26,14 +27,19 @@ export interface LockAllOptions {
   readonly isPersisted: boolean;
   /** Nothing was committed or rolled back on the keys since the transaction began. */
   readonly areUntouched: boolean;
+  /** Turns off the range probes that prove many keys unlocked or absent. */
+  readonly readsEveryKey: boolean;
 }
+
+/** From this many keys on, probes of their whole range pay off. */
+const MIN_PROBED_KEYS = 16;
 
 /** Fails with the error of the first key that could not be locked. */
 export function pessimisticLockAll(
   reader: MvccReader,
   maxTs: MaxTs,
   { keys, ...request }: PessimisticLockAllRequest,
-  { isPersisted, areUntouched }: LockAllOptions,
+  { isPersisted, areUntouched, readsEveryKey }: LockAllOptions,
 ): CommandResult {
   const changes = new Changes();
   const one = { key: keys[0]!, ...request };
@@ -41,9 +47,13 @@ export function pessimisticLockAll(
   let shared: Lock | undefined;
   const [high, low] = [tsHigh(request.forUpdateTs), tsLow(request.forUpdateTs)];
   const mustBeFree = request.shouldNotExist === true;
-  const needsNoLook = areUntouched && !mustBeFree;
+  const [first, last] = [keys[0]!, keys.at(-1)!];
+  const isSorted = !readsEveryKey && keys.length >= MIN_PROBED_KEYS && isAscending(keys);
+  const areUnlocked = isSorted && reader.isUnlockedBetween(first, last);
+  const needsNoLook =
+    (areUntouched && !mustBeFree) || (areUnlocked && mustBeFree && reader.isEmptyBetween(first, last));
   for (const key of keys) {
-    const isNew = reader.lock(key) === undefined;
+    const isNew = areUnlocked || reader.lock(key) === undefined;
     if (isNew && shared !== undefined && (needsNoLook || isUnchangedSince(reader.newest(key), high, low, mustBeFree))) {
       changes.putLock(key, shared);
       continue;
@@ -56,6 +66,10 @@ export function pessimisticLockAll(
     const { lock } = result;
     if (lock === undefined || result.changes.locks.length === 0) continue;
     const kept = isPersisted ? { ...lock, isPersisted } : lock;
+    if (areUnlocked && needsNoLook && !isPersisted) {
+      changes.lockBatch = { keys, lock };
+      break;
+    }
     if (isNew) shared ??= kept;
     changes.putLock(key, isNew && shared !== undefined ? shared : kept);
   }

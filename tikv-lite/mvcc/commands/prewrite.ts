@@ -108,6 +108,7 @@ class Prewrite {
   readonly #calculatesMinCommitTs: boolean;
   /** The mutations from here on are in ascending order, and nothing was ever committed or rolled back on their keys. */
   #firstNewKeyIndex: number;
+  #areUnlocked = false;
 
   constructor(reader: MvccReader, maxTs: MaxTs, request: PrewriteRequest) {
     this.#reader = reader;
@@ -127,6 +128,7 @@ class Prewrite {
   run(): PrewriteResult {
     const { mutations } = this.#request;
     this.#detectNewKeys();
+    this.#areUnlocked = this.#probeLocks();
     const checked: MutationCheckResult[] = [];
     const locked: KeyError[] = [];
     let assertionFailure: KeyError | undefined;
@@ -165,6 +167,14 @@ class Prewrite {
     if (this.#reader.isEmptyBetween(mutations[first]!.key, last)) this.#firstNewKeyIndex = first;
   }
 
+  /** Returns true if one probe of their range shows that none of the keys is locked. */
+  #probeLocks(): boolean {
+    const { mutations, readsEveryKey } = this.#request;
+    if (mutations.length < MIN_SORTED_MUTATIONS || readsEveryKey === true) return false;
+    for (let i = 1; i < mutations.length; i++) if (mutations[i - 1]!.key >= mutations[i]!.key) return false;
+    return this.#reader.isUnlockedBetween(mutations[0]!.key, mutations.at(-1)!.key);
+  }
+
   /** Falls back to two-phase commit, if max_commit_ts is exceeded or an earlier attempt left locks. */
   #fallBackToTwoPhase(): PrewriteResult {
     return prewrite(this.#reader, this.#maxTs, { ...this.#request, tryOnePc: false, secondaries: undefined });
@@ -176,7 +186,7 @@ class Prewrite {
     if (mustNotExist(mutation)) this.#maxTs.advance(request.startTs);
     if (this.#isPessimistic && op === 'check-not-exists')
       return failedCheck({ kind: 'invalid-request', message: 'a pessimistic transaction cannot check for absence' });
-    const lock = this.#reader.lock(key);
+    const lock = this.#areUnlocked ? undefined : this.#reader.lock(key);
     const action = this.#isPessimistic ? (mutation.action ?? 'skip-check') : 'skip-check';
     if (lock !== undefined && lock.startTs !== request.startTs) return this.#onExistingLock(key, lock, action);
     if (lock !== undefined && lock.kind === 'pessimistic') {
