@@ -9,12 +9,13 @@ import {
   type ColumnInfo,
   type Datum,
   findTimeZone,
+  HANDLE_START,
+  handleLayoutOf,
   handleOfRecordKey,
   isStoredInHandle,
   LARGE_ROW,
   ROW_HEADER_BYTES,
   RowDecoder,
-  recordPrefix,
   type TableInfo,
   type TimeZone,
 } from '../../engine/index.ts';
@@ -24,13 +25,14 @@ import { isReplicated, type TableFormat } from '../format/table-format.ts';
 
 /** The methods for converting a column's stored bytes to those of an event. */
 const ENCODING = {
-  /** The slow path, which decodes the value: JSON, strings in other character sets, and non-integer primary keys. */
+  /** The slow path, which decodes the value: JSON, strings in other character sets, and the other parts of primary keys. */
   long: 0,
   /** Integers, which are little-endian in both formats. */
   signed: 1,
   unsigned: 2,
-  /** An integer that is the row's handle and is stored in the key. */
-  handle: 3,
+  /** An integer at a fixed offset of the key, with its sign bit inverted or as it is. */
+  signedInKey: 3,
+  unsignedInKey: 14,
   year: 4,
   bit: 5,
   text: 6,
@@ -46,6 +48,7 @@ const ENCODING = {
 
 /** The maximum size in an event, including any length prefix, of a value that is not a string or a decimal. */
 const MAX_FIXED_VALUE_BYTES = 12;
+const KEY_INTEGER_BYTES = 8;
 const utc = findTimeZone('UTC') as TimeZone;
 const scratch = new DataView(new ArrayBuffer(8));
 
@@ -55,6 +58,7 @@ interface ColumnEncoding {
    * The size of the number or of a string's length prefix. For a temporal type, it is the number of fractional digits.
    */
   readonly size: number;
+  readonly offsetInKey?: number;
 }
 
 export class StoredRowTranscoder {
@@ -66,7 +70,7 @@ export class StoredRowTranscoder {
   readonly #columnIds: readonly number[];
   /** The slot of each column in the previous row, which is usually the same in the next. */
   readonly #previousColumnSlots: number[];
-  readonly #handleOffsetInKey: number;
+  readonly #offsetsInKey: readonly number[];
   readonly #decoders: (RowDecoder | undefined)[] = [];
   #fullRowDecoder: RowDecoder | undefined;
 
@@ -79,7 +83,7 @@ export class StoredRowTranscoder {
     this.#columnSizes = ways.map(({ size }) => size);
     this.#columnIds = this.#columns.map(({ id }) => id);
     this.#previousColumnSlots = this.#columns.map((_, i) => i);
-    this.#handleOffsetInKey = recordPrefix(table.id).length;
+    this.#offsetsInKey = ways.map(({ offsetInKey = -1 }) => offsetInKey);
   }
 
   /** Decodes the values of the event's columns, with TIMESTAMP in UTC. */
@@ -107,8 +111,10 @@ export class StoredRowTranscoder {
     for (let i = 0; i < count; i++) {
       const way = ways[i]!;
       const size = this.#columnSizes[i]!;
-      if (way === ENCODING.handle) {
-        at = writeRowIdFromKey(bytes, at, key, this.#handleOffsetInKey, size);
+      if (way === ENCODING.signedInKey || way === ENCODING.unsignedInKey) {
+        const last = this.#offsetsInKey[i]! + KEY_INTEGER_BYTES - 1;
+        for (let byte = 0; byte < size; byte++) bytes[at++] = key.charCodeAt(last - byte);
+        if (size === KEY_INTEGER_BYTES && way === ENCODING.signedInKey) bytes[at - 1]! ^= 0x80;
         continue;
       }
       const id = this.#columnIds[i]!;
@@ -153,9 +159,15 @@ function encodingOf(table: TableInfo, column: ColumnInfo, metadata: readonly num
   const way = plainEncodingOf(column, metadata);
   if (!isStoredInHandle(table, column)) return way;
   const isWhole = way.way === ENCODING.signed || way.way === ENCODING.unsigned;
-  return table.pkIsHandle && declaredType === undefined && type.class === 'int' && isWhole
-    ? { way: ENCODING.handle, size: way.size }
-    : { way: ENCODING.long, size: 0 };
+  const { columnOffsets, isInt } = handleLayoutOf(table);
+  const earlier = columnOffsets.slice(0, columnOffsets.indexOf(column.offset));
+  const hasFixedOffset = earlier.every((offset) => table.columns[offset]!.type.class === 'int');
+  if (declaredType !== undefined || type.class !== 'int' || !isWhole || !hasFixedOffset)
+    return { way: ENCODING.long, size: 0 };
+  if (isInt) return { way: ENCODING.signedInKey, size: way.size, offsetInKey: HANDLE_START };
+  // Each part of a common handle begins with a type flag.
+  const offsetInKey = HANDLE_START + earlier.length * (1 + KEY_INTEGER_BYTES) + 1;
+  return { way: type.unsigned ? ENCODING.unsignedInKey : ENCODING.signedInKey, size: way.size, offsetInKey };
 }
 
 const INTEGER_BYTES: Readonly<Record<string, number>> = { tinyint: 1, smallint: 2, mediumint: 3, int: 4, bigint: 8 };
@@ -228,13 +240,6 @@ function findColumnSlot(row: Uint8Array, id: number, isLarge: boolean, notNulls:
 }
 
 // ---- values ---------------------------------------------------------------------------------------------------------------
-
-/** Writes the low `size` bytes of an integer handle. Its sign bit is inverted in the key. */
-function writeRowIdFromKey(out: Buffer, at: number, key: Key, handleAt: number, size: number): number {
-  for (let i = 0; i < size; i++) out[at + i] = key.charCodeAt(handleAt + 7 - i);
-  if (size === 8) out[at + 7]! ^= 0x80;
-  return at + size;
-}
 
 /** Writes one value and returns its end offset in `out`, or −1 if it needs the slow path. */
 function writeCell(

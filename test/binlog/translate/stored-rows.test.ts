@@ -129,7 +129,9 @@ function makeTable(random: SeededRandom): Made {
   const keys = ['hidden', 'whole', 'common'] as const;
   const key = keys[random.below(3)]!;
   if (key === 'whole') chosen[0] = kinds[random.below(10)] as Kind;
-  if (key === 'common') chosen[0] = [fieldTypes.varbinary(9), bytes(9)];
+  const parts = { hidden: 0, whole: 1, common: Math.min(chosen.length, 1 + random.below(4)) }[key];
+  for (let i = 0; key === 'common' && i < parts; i++)
+    chosen[i] = random.below(4) === 0 ? [fieldTypes.varbinary(9), bytes(9)] : (kinds[random.below(10)] as Kind);
   const farIds = random.below(4) === 0 ? 300 : 0;
   const columns = chosen.map(
     ([type], i): ColumnInfo => ({ ...plainColumn(i, `c${i}`, type), id: (i + 1 + farIds) as ColumnId }),
@@ -137,7 +139,11 @@ function makeTable(random: SeededRandom): Made {
   const primary: IndexInfo = {
     id: 1 as IndexId,
     name: 'PRIMARY',
-    columns: [{ columnOffset: 0, prefixLength: -1, descending: false }],
+    columns: Array.from({ length: parts }, (_, columnOffset) => ({
+      columnOffset,
+      prefixLength: -1,
+      descending: false,
+    })),
     unique: true,
     primary: true,
     invisible: false,
@@ -154,7 +160,7 @@ function makeTable(random: SeededRandom): Made {
     isCommonHandle: key === 'common',
   };
   const values = (from: SeededRandom): Datum[] =>
-    chosen.map(([, value], i) => (from.below(5) === 0 && !(i === 0 && key !== 'hidden') ? null : value(from)));
+    chosen.map(([, value], i) => (from.below(5) === 0 && i >= parts ? null : value(from)));
   return { table, values };
 }
 
@@ -163,7 +169,8 @@ test('row images built from stored records equal those built from decoded values
     const random = new SeededRandom(seed);
     const { table, values } = makeTable(random);
     // Some columns are younger than the rows.
-    const young = random.below(3) === 0 ? random.below(table.columns.length) : table.columns.length;
+    const lastKeyColumn = table.indexes[0]?.columns.at(-1)?.columnOffset ?? 0;
+    const young = Math.max(lastKeyColumn, random.below(3) === 0 ? random.below(table.columns.length) : Infinity);
     const added: TableInfo = {
       ...table,
       columns: table.columns.map((column, i) =>
