@@ -73,6 +73,8 @@ const MAX_DEFERRED_UNIQUE_KEYS = 49_152;
 /** Other statements defer the check after this many rows, which is too many for a one-phase commit. */
 const ROWS_BEFORE_DEFERRING = 8192;
 
+const NO_WARNINGS: BatchedRow['warnings'] = [];
+
 /** The rows of one call. Each is requested when it is processed, and again if the statement is retried. */
 export interface InsertRowSource {
   readonly count: number;
@@ -398,14 +400,19 @@ export class RowInserter {
   }
 
   #addToBatch(run: InsertRun, batch: RowBatch, feed: InsertRowSource, at: number): ValueOrPromise<void> {
-    return chain(this.#makeRow(run, batch, feed.items(at), feed.input(at, batch.evaluation)), (draft) => {
-      if (draft === undefined) return;
-      return chain(this.#assignIds(run, draft), (row) => {
-        if (row === undefined) return;
-        batch.rows.push({ draft, row, rewindIds: run.ids.savepoint(), warnings: batch.warnings.splice(0) });
-        run.ids.rowInserted();
-      });
-    });
+    const draft = this.#makeRow(run, batch, feed.items(at), feed.input(at, batch.evaluation));
+    if (isPromise(draft)) return this.#addDraftLater(run, batch, draft);
+    return draft && this.#addDraft(run, batch, draft);
+  }
+
+  async #addDraftLater(run: InsertRun, batch: RowBatch, pending: Promise<DraftRow | undefined>): Promise<void> {
+    const draft = await pending;
+    if (draft !== undefined) await this.#addDraft(run, batch, draft);
+  }
+
+  #addDraft(run: InsertRun, batch: RowBatch, draft: DraftRow): ValueOrPromise<void> {
+    const row = this.#assignIds(run, draft);
+    return isPromise(row) ? row.then((late) => addRow(run, batch, draft, late)) : addRow(run, batch, draft, row);
   }
 
   async #writeBatch(run: InsertRun, batch: readonly BatchedRow[]): Promise<void> {
@@ -536,7 +543,19 @@ export class RowInserter {
       const set = this.#setAssignments[i - items.length] as Assignment;
       slow = this.#assignColumn(session, draft, set.offset, set, draft.values);
     }
-    return slow && (() => slow().then(() => this.#assignGivenValues(session, draft, items, input, i)?.()));
+    return slow && this.#resumeAssignments(slow, session, draft, items, input, i);
+  }
+
+  /** It is a method of its own, because a closure would cost the caller an allocation for every row. */
+  #resumeAssignments(
+    slow: SlowAssignment,
+    session: HasEvaluationContext,
+    draft: DraftRow,
+    items: readonly AssignedValue[],
+    input: readonly Datum[],
+    next: number,
+  ): SlowAssignment {
+    return () => slow().then(() => this.#assignGivenValues(session, draft, items, input, next)?.());
   }
 
   /** Like `#assignGivenValues`, for a statement in which some values are queries of their own. */
@@ -597,9 +616,9 @@ export class RowInserter {
 
   #encodeRow(run: InsertRun, values: Datum[]): ValueOrPromise<NewRow | undefined> {
     const { table } = this.#boundInsert;
+    if (table.pkIsHandle || table.isCommonHandle) return this.#encodeInPartition(run, values, 0n);
     const encode = (rowId: bigint): NewRow | undefined =>
       this.#encodeInPartition(run, values, shardedRowId(table, rowId, run.session.transaction.startTs));
-    if (table.pkIsHandle || table.isCommonHandle) return encode(0n);
     const rowId = this.#catalog.ids.nextRowId(table, run.session.transaction);
     return isPromise(rowId) ? rowId.then(encode) : encode(rowId);
   }
@@ -731,6 +750,13 @@ export class RowInserter {
     run.ids.existingRowChanged(values[this.#idOffset] ?? null);
     return values;
   }
+}
+
+function addRow({ ids }: InsertRun, batch: RowBatch, draft: DraftRow, row: NewRow | undefined): void {
+  if (row === undefined) return;
+  const warnings = batch.warnings.length === 0 ? NO_WARNINGS : batch.warnings.splice(0);
+  batch.rows.push({ draft, row, rewindIds: ids.savepoint(), warnings });
+  ids.rowInserted();
 }
 
 function reportWarnings(warnings: readonly (() => void)[]): void {
