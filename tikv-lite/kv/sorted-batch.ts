@@ -17,7 +17,7 @@ import {
   writeBinary,
   writeUvarint,
 } from '../../base/index.ts';
-import type { FixedWidthPairs } from '../../engine/index.ts';
+import { type FixedWidthPairs, HANDLE_START } from '../../engine/index.ts';
 import { ENTRY_OFFSETS } from './entries.ts';
 import { endOf } from './key-tree.ts';
 import type { KeyOperation, WriteOperation } from './kv-engine.ts';
@@ -26,6 +26,8 @@ import { RecordAllocator } from './record-allocator.ts';
 export const OPERATION_PUT = 1;
 /** The size of a sorted batch, which is passed to LevelDB without yielding. */
 export const PAIRS_PER_BATCH = 1024;
+/** Fewer pairs share their batch with those of the next table. */
+const MIN_PAIRS_OF_TABLE = 32;
 /** The overhead of a pair: its kind, its column family and two lengths. */
 const MAX_FRAMING_BYTES = 10;
 /** Padding after the last pair, for code that reads whole words. */
@@ -104,37 +106,45 @@ export function fixedWidthBatch(
 }
 
 /**
- * Reads `count` operations in the Raft log's encoding as sorted batches, which copy their bytes.
+ * Reads `count` operations, at least one, in the Raft log's encoding as sorted batches, which copy their bytes. A batch that is long enough
+ * ends with its table, because the range cache takes it whole only if no other keys lie within it.
  * Returns undefined unless all are puts of ascending keys in the column family.
  */
 export function readSortedBatches(encoded: Buffer, count: number, family: string): SortedBatch[] | undefined {
   const reader = new ByteReader(encoded);
   const batches: SortedBatch[] = [];
-  let [lastStart, lastEnd] = [0, 0];
-  for (let left = count; left > 0; left -= PAIRS_PER_BATCH) {
-    const start = reader.position;
-    const places = new Int32Array(ENTRY_OFFSETS * Math.min(left, PAIRS_PER_BATCH));
-    let sizeBytes = 0;
-    for (let at = 0; at < places.length; at += ENTRY_OFFSETS) {
-      if (reader.u8() !== OPERATION_PUT) return undefined;
-      const keyBytes = reader.uvarintNumber();
-      const keyStart = reader.position;
-      const keyEnd = reader.skip(keyBytes).position;
-      if (keyBytes === 0 || encoded[keyStart] !== family.charCodeAt(0)) return undefined;
-      if (encoded.compare(encoded, lastStart, lastEnd, keyStart, keyEnd) <= 0) return undefined;
-      const valueBytes = reader.uvarintNumber();
-      places[at] = keyStart - start;
-      places[at + 1] = keyEnd - start;
-      places[at + 2] = reader.position - start;
-      places[at + 3] = reader.skip(valueBytes).position - start;
-      sizeBytes += keyBytes + valueBytes;
-      lastStart = keyStart;
-      lastEnd = keyEnd;
-    }
-    const bytes = Buffer.allocUnsafeSlow(reader.position - start + PADDING_BYTES);
-    encoded.copy(bytes, 0, start, reader.position);
-    batches.push(new SortedBatch(bytes.buffer, places, sizeBytes));
+  const places = new Int32Array(ENTRY_OFFSETS * Math.min(count, PAIRS_PER_BATCH));
+  let [start, pairs, sizeBytes] = [0, 0, 0];
+  const endBatch = (): void => {
+    const length = places[ENTRY_OFFSETS * pairs - 1]!;
+    const bytes = Buffer.allocUnsafeSlow(length + PADDING_BYTES);
+    encoded.copy(bytes, 0, start, start + length);
+    batches.push(new SortedBatch(bytes.buffer, places.slice(0, ENTRY_OFFSETS * pairs), sizeBytes));
+    [start, pairs, sizeBytes] = [start + length, 0, 0];
+  };
+  for (let left = count, lastStart = 0, lastBytes = 0; left > 0; left--) {
+    if (reader.u8() !== OPERATION_PUT) return undefined;
+    const keyBytes = reader.uvarintNumber();
+    const keyStart = reader.position;
+    const keyEnd = reader.skip(keyBytes).position;
+    if (keyBytes === 0 || encoded[keyStart] !== family.charCodeAt(0)) return undefined;
+    let shared = 0;
+    while (shared < lastBytes && shared < keyBytes && encoded[keyStart + shared] === encoded[lastStart + shared])
+      shared++;
+    if (shared === keyBytes || (shared < lastBytes && encoded[keyStart + shared]! < encoded[lastStart + shared]!))
+      return undefined;
+    if (pairs === PAIRS_PER_BATCH || (pairs >= MIN_PAIRS_OF_TABLE && shared < family.length + HANDLE_START)) endBatch();
+    const valueBytes = reader.uvarintNumber();
+    const at = ENTRY_OFFSETS * pairs++;
+    places[at] = keyStart - start;
+    places[at + 1] = keyEnd - start;
+    places[at + 2] = reader.position - start;
+    places[at + 3] = reader.skip(valueBytes).position - start;
+    sizeBytes += keyBytes + valueBytes;
+    lastStart = keyStart;
+    lastBytes = keyBytes;
   }
+  endBatch();
   return batches;
 }
 
