@@ -4,7 +4,8 @@
  * Each round runs a statement over a whole table, first undisturbed in a twin database, and then with a fault at a random
  * time: kill -9, `KILL QUERY`, and a full disk or, on nodes, the death of the leader. The database must then equal its twin
  * before or after the statement, as the client was told, and no lock or spill file may stay. A MySQL replica and a columnar
- * replica must be equal after each round, and a restore from the binlog backup at the end. The full disk needs root.
+ * replica must be equal after each round, and a restore from the binlog backup at the end. Finally, no key of a
+ * dropped table may outlast garbage collection. The full disk needs root.
  */
 
 import assert from 'node:assert/strict';
@@ -21,10 +22,12 @@ import { AttachedReplica } from '../ecosystem/replica/attached-replica.ts';
 import { startCluster } from '../support/cluster-process.ts';
 import { busiestStore, untilReplicated } from '../support/cluster-view.ts';
 import { freePorts } from '../support/free-ports.ts';
+import { NODE_ARGUMENTS } from '../support/past/collection-watch.ts';
 import { RANDOM_RUN_OPTIONS, RandomRun, repeatLine } from '../support/random-run.ts';
 import { startServer } from '../support/server-process.ts';
 import { eventually, query } from '../upgrade/followers.ts';
 import { restoreFromLog, withConnection } from './large-transactions.ts';
+import { ReturnedSpace, type Stores } from './returned-space.ts';
 import { type Symptom, symptomOf } from './tolerance.ts';
 
 const ROWS = 12_000;
@@ -71,6 +74,7 @@ interface Fault {
 }
 
 interface Target {
+  readonly stores: Stores;
   readonly url: string;
   readonly sqlPort: number;
   readonly spillFolders: readonly string[];
@@ -81,7 +85,7 @@ function killQuery(url: string): Fault {
   return { name: 'KILL QUERY', refusals: [1317], unknowns: [], inject: (id) => query(url, `KILL QUERY ${id}`) };
 }
 
-async function openServer(directory: string, opened: ResourceStack): Promise<Target> {
+async function openServer(directory: string, { environment }: ReturnedSpace, opened: ResourceStack): Promise<Target> {
   const dataDirectory = join(directory, 'data');
   const mount = (options: string): unknown =>
     execFileSync('mount', ['-t', 'tmpfs', '-o', options, 'tmpfs', dataDirectory], { stdio: 'pipe' });
@@ -89,11 +93,12 @@ async function openServer(directory: string, opened: ResourceStack): Promise<Tar
   mount(`size=${DISK_SIZE}`);
   opened.add(dataDirectory, (it) => void execFileSync('umount', ['-l', it]));
   const [sqlPort = 0] = await freePorts(1);
-  let server = await startServer({ dataDirectory, sqlPort });
+  const options = { dataDirectory, sqlPort, environment, nodeArguments: NODE_ARGUMENTS };
+  let server = await startServer(options);
   opened.add(dataDirectory, () => server.kill());
   const restart = async (): Promise<void> => {
     await server.kill();
-    server = await startServer({ dataDirectory, sqlPort });
+    server = await startServer(options);
   };
   const fillDisk = async (): Promise<void> => {
     // The size must not be below what is in use at that moment.
@@ -109,11 +114,13 @@ async function openServer(directory: string, opened: ResourceStack): Promise<Tar
     killQuery(server.url),
     { name: 'a full disk', refusals: [1021], unknowns: [], inject: fillDisk },
   ];
-  return { url: server.url, sqlPort, spillFolders: [join(dataDirectory, 'tmp')], faults };
+  const stores = { directories: [dataDirectory], stop: () => server.stop() };
+  return { stores, url: server.url, sqlPort, spillFolders: [join(dataDirectory, 'tmp')], faults };
 }
 
-async function openNodes(opened: ResourceStack): Promise<Target> {
-  const cluster = opened.add(await startCluster({ nodes: 3 }), (it) => it.stop('SIGKILL'));
+async function openNodes(directory: string, { environment }: ReturnedSpace, opened: ResourceStack): Promise<Target> {
+  const options = { nodes: 3, directory, environment, nodeArguments: () => NODE_ARGUMENTS };
+  const cluster = opened.add(await startCluster(options), (it) => it.stop('SIGKILL'));
   await untilReplicated(cluster, 3);
   const gateway = cluster.nodes[0]!;
   // Otherwise the leaders follow the client, and their death would always be that of its gateway.
@@ -136,7 +143,11 @@ async function openNodes(opened: ResourceStack): Promise<Target> {
     killQuery(gateway.url),
     killing('kill -9 of a leader', () => busiestStore(cluster)),
   ];
-  return { url: gateway.url, sqlPort: gateway.sqlPort, spillFolders: [], faults };
+  const stores = {
+    directories: cluster.nodes.map(({ name }) => join(directory, name)),
+    stop: () => cluster.stop('SIGTERM'),
+  };
+  return { stores, url: gateway.url, sqlPort: gateway.sqlPort, spillFolders: [], faults };
 }
 
 function inDatabase<T>(url: string, database: string, work: (connection: Connection) => Promise<T>): Promise<T> {
@@ -249,7 +260,8 @@ export async function runHeavyStatements(argv: readonly string[]): Promise<numbe
   let round = 0;
   try {
     const directory = opened.add(await mkdtemp(join(tmpdir(), 'shoal-heavy-')), (it) => rm(it, { recursive: true }));
-    const target = await (values.nodes === true ? openNodes(opened) : openServer(directory, opened));
+    const space = new ReturnedSpace(directory);
+    const target = await (values.nodes === true ? openNodes : openServer)(directory, space, opened);
     const { url } = target;
     const replica = opened.add(await AttachedReplica.start(target.sqlPort), (it) => it.stop());
     const backup = `local://${join(directory, 'backup')}`;
@@ -267,6 +279,8 @@ export async function runHeavyStatements(argv: readonly string[]): Promise<numbe
       await replica.verify('main');
     }
     assert.equal(await stateOf(await restoreFromLog(url, backup, opened), 'main'), await stateOf(url, 'main'));
+    for (const database of ['twin', 'main', 'probe']) await query(url, `DROP DATABASE ${database}`);
+    await space.verify(target.stores);
     console.log(`seed ${run.seed}\n${round} passed, 0 failed`);
     return 0;
   } catch (error) {

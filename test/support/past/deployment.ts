@@ -1,12 +1,13 @@
 /** The processes of a database that is being aged: a single server, which can grow into three nodes, or a cluster. */
 
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Random } from '../../../base/index.ts';
 import { type ClusterOptions, type ClusterProcesses, type Member, startCluster } from '../cluster-process.ts';
 import { untilReplicated } from '../cluster-view.ts';
 import { type ServerProcess, startServer } from '../server-process.ts';
 import { isOnTikv } from '../tikv.ts';
+import { type CollectionProgress, CollectionWatch, NODE_ARGUMENTS, THREAD_POOL } from './collection-watch.ts';
 import type { ServerTime } from './server-time.ts';
 
 export interface DeploymentOptions {
@@ -17,16 +18,7 @@ export interface DeploymentOptions {
   readonly environment?: Readonly<Record<string, string>>;
 }
 
-/** The safe points of garbage collection, in milliseconds. */
-export interface CollectionProgress {
-  readonly begunMs: number;
-  readonly finishedMs: number;
-}
-
 export const NODES = 3;
-const NODE_ARGUMENTS = [`--import=${new URL('fast-collection.js', import.meta.url)}`];
-/** The command sets this too, but a preloaded module has started the thread pool by then. */
-const THREAD_POOL = { UV_THREADPOOL_SIZE: '48' };
 const REPLICATION_LIMIT_MS = 180_000;
 
 export class Deployment {
@@ -37,7 +29,7 @@ export class Deployment {
   /** Chooses the account for a cluster's gateways. */
   urlOf = (gateway: Member): string => gateway.url;
   readonly #options: DeploymentOptions;
-  readonly #progressPath: string;
+  readonly #watch: CollectionWatch;
   #server: ServerProcess | undefined;
   #cluster: ClusterProcesses | undefined;
 
@@ -45,9 +37,8 @@ export class Deployment {
   constructor(options: DeploymentOptions) {
     this.#options = options;
     this.serverDirectory = join(options.directory, 'node1');
-    this.#progressPath = join(options.directory, 'collected');
     mkdirSync(options.directory, { recursive: true });
-    writeFileSync(this.#progressPath, '0 0');
+    this.#watch = new CollectionWatch(options.directory, options.time);
   }
 
   get isSingle(): boolean {
@@ -73,13 +64,11 @@ export class Deployment {
   }
 
   get collection(): CollectionProgress {
-    const [begunMs = 0, finishedMs = 0] = readFileSync(this.#progressPath, 'utf8').split(' ').map(Number);
-    return { begunMs, finishedMs };
+    return this.#watch.progress;
   }
 
   get #environment(): Readonly<Record<string, string>> {
-    const { environment, time } = this.#options;
-    return { ...environment, TEST_TIME_FILE: time.path, TEST_GC_FILE: this.#progressPath };
+    return { ...this.#options.environment, ...this.#watch.environment };
   }
 
   async startServer(): Promise<void> {

@@ -8,7 +8,8 @@ import { createConnection } from 'mysql2/promise';
 import { physicalMsOf, type SeededRandom, type Ts } from '../../../base/index.ts';
 import { AgedTables, type RunSql } from './aged-tables.ts';
 import { BinlogRecord, type LogEnd } from './binlog-record.ts';
-import type { CollectionProgress, Deployment } from './deployment.ts';
+import { type CollectionProgress, DELETION_MARGIN_MS, PERIOD_MS } from './collection-watch.ts';
+import type { Deployment } from './deployment.ts';
 import type { ServerTime } from './server-time.ts';
 
 export interface PastOptions {
@@ -20,10 +21,6 @@ export interface PastOptions {
 }
 
 const SIZES = { rows: 1500, tables: 6, partitions: 128 };
-/** One and a half GC life times. */
-const PERIOD_MS = 15 * 60_000;
-/** Garbage collection deletes a dropped table only when its safe point is some seconds past the DROP. */
-const DELETION_MARGIN_MS = 60_000;
 const WAIT_MS = 180_000;
 const POLL_MS = 100;
 const COLLECTION_POLL_MS = 5;
