@@ -62,6 +62,16 @@ test('on a server, a large commit returns before its own locks are gone, and aft
   assert.equal(await read(cluster, `2${names[1]}`), names[1]);
 });
 
+test('beside the short statements of other clients, a large commit returns after its locks are gone', async () => {
+  const cluster = await openCluster({ cleansUpAfterReply: true });
+  const txn = await cluster.begin('optimistic');
+  for (const name of names) txn.put(keyOf(name), bytes(name));
+  const { clock, timers } = cluster.machine;
+  timers.scheduler.noteAnswer(clock.monotonicMs() + 1);
+  const locksAtReturn = Promise.resolve(txn.commit()).then(() => cluster.storage.state.locks);
+  assert.equal(await cluster.world.settle(locksAtReturn), 0);
+});
+
 test('a large commit that fails on its last key leaves no data, no locks and one rollback record', async () => {
   const cluster = await openCluster({ splits: ['m'] });
   await write(cluster, { z: 'taken' });

@@ -134,8 +134,10 @@ export class TwoPhaseCommit implements HeartBeatSender {
       this.#state.committing.ranges?.deferReleaseToCommits?.([...this.#prewrittenRegions], finished);
     await background.run(() => finished);
     if (this.#state.large === undefined) return committed;
-    const awaited = traits.cleansUpAfterReply ? background.followLargeCleanup(finished) : finished;
-    await withTimeout(timers, CLEANUP_WAIT_MS, awaited);
+    const previous = background.followLargeCleanup(finished);
+    // The client's next statement and the cleanup together would leave too little time for the short statements of others.
+    const repliesEarly = traits.cleansUpAfterReply && !this.#state.committing.wasOvertaken;
+    await withTimeout(timers, CLEANUP_WAIT_MS, repliesEarly ? previous : finished);
     return committed;
   }
 

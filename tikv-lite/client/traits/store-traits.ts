@@ -57,7 +57,7 @@ export interface StoreTraits extends CommitCapabilities {
   readonly prewriteBatches: PrewriteBatchLimits;
   /** The number of regions that are told the outcome of a large transaction at a time. */
   readonly parallelResolves: number;
-  /** A large commit returns before its locks are gone. It waits for those of the previous one instead. */
+  /** Unless other clients are active, a large commit returns before its locks are gone, and after those of the previous one. */
   readonly cleansUpAfterReply: boolean;
   /** Commits of secondary keys are marked as such, so that the stores may defer them. */
   readonly marksSecondaryCommits: boolean;
