@@ -114,6 +114,7 @@ export function readSortedBatches(encoded: Buffer, count: number, family: string
   const reader = new ByteReader(encoded);
   const batches: SortedBatch[] = [];
   const places = new Int32Array(ENTRY_OFFSETS * Math.min(count, PAIRS_PER_BATCH));
+  const tablePrefixBytes = family.length + HANDLE_START;
   let [start, pairs, sizeBytes] = [0, 0, 0];
   const endBatch = (): void => {
     const length = places[ENTRY_OFFSETS * pairs - 1]!;
@@ -133,7 +134,8 @@ export function readSortedBatches(encoded: Buffer, count: number, family: string
       shared++;
     if (shared === keyBytes || (shared < lastBytes && encoded[keyStart + shared]! < encoded[lastStart + shared]!))
       return undefined;
-    if (pairs === PAIRS_PER_BATCH || (pairs >= MIN_PAIRS_OF_TABLE && shared < family.length + HANDLE_START)) endBatch();
+    const beginsTable = shared < tablePrefixBytes && keyBytes > tablePrefixBytes;
+    if (pairs === PAIRS_PER_BATCH || (beginsTable && pairs >= MIN_PAIRS_OF_TABLE)) endBatch();
     const valueBytes = reader.uvarintNumber();
     const at = ENTRY_OFFSETS * pairs++;
     places[at] = keyStart - start;
