@@ -106,8 +106,8 @@ export function fixedWidthBatch(
 }
 
 /**
- * Reads `count` operations, at least one, in the Raft log's encoding as sorted batches, which copy their bytes. A batch that is long enough
- * ends with its table, because the range cache takes it whole only if no other keys lie within it.
+ * Reads `count` operations, at least one, in the Raft log's encoding as sorted batches, which copy their bytes. A batch
+ * that is long enough ends with its table, because the range cache takes it whole only if no other keys lie within it.
  * Returns undefined unless all are puts of ascending keys in the column family.
  */
 export function readSortedBatches(encoded: Buffer, count: number, family: string): SortedBatch[] | undefined {

@@ -75,6 +75,7 @@ function endOfChunk(from: number, limit: number, maxBytes: number, lengthAt: (at
 /** Records the next slice of locked keys, and returns whether it was the last. */
 function markNextLockedKeys(packed: PackedWrites, rest: Iterator<Key>): boolean {
   let count = 0;
+  // Leaving a `for … of` loop would close a generator, and its remaining keys would not be marked.
   for (let next = rest.next(); next.done !== true; next = rest.next()) {
     packed.noteLocked(next.value);
     if (++count === LOCKED_KEYS_PER_YIELD) return false;

@@ -170,8 +170,8 @@ class Prewrite {
   /** Returns true if one probe of their range shows that none of the keys is locked. */
   #probeLocks(): boolean {
     const { mutations, readsEveryKey } = this.#request;
-    if (mutations.length < MIN_SORTED_MUTATIONS || readsEveryKey === true) return false;
-    for (let i = 1; i < mutations.length; i++) if (mutations[i - 1]!.key >= mutations[i]!.key) return false;
+    if (mutations.length < MIN_SORTED_MUTATIONS || readsEveryKey === true || !haveAscendingKeys(mutations))
+      return false;
     return this.#reader.isUnlockedBetween(mutations[0]!.key, mutations.at(-1)!.key);
   }
 
@@ -511,8 +511,11 @@ function areAscendingWrites(
   mutations: readonly Mutation[],
   checked: readonly MutationCheckResult[],
 ): checked is readonly WritableMutation[] {
-  for (let i = 0; i < mutations.length; i++)
-    if (checked[i]!.kind !== 'write' || (i > 0 && mutations[i]!.key <= mutations[i - 1]!.key)) return false;
+  return checked.every(({ kind }) => kind === 'write') && haveAscendingKeys(mutations);
+}
+
+function haveAscendingKeys(mutations: readonly Mutation[]): boolean {
+  for (let i = 1; i < mutations.length; i++) if (mutations[i]!.key <= mutations[i - 1]!.key) return false;
   return true;
 }
 
