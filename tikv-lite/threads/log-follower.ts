@@ -6,12 +6,14 @@
 import { type Key, type KeyRange, readBinary, type Ts } from '../../base/index.ts';
 import { type BoundedRange, endOf } from '../kv/key-tree.ts';
 import { TombstoneRanges } from '../kv/tombstone-ranges.ts';
-import { Memtable } from '../leveldb/memtable.ts';
+import type { Memtable } from '../leveldb/memtable.ts';
 import { type PublishedView, rangesOf } from './published-view.ts';
+import { SegmentIndex } from './segment-index.ts';
 import { HEADER_BYTES, RecordKind, type WriteLog } from './write-log.ts';
 
-/** The records that one read indexes, which takes about two milliseconds. If more are left, the store serves that read. */
-const MAX_RECORDS_PER_CATCH_UP = 2048;
+/** One read passes and indexes this many records, in about two milliseconds each. If more are left, the store serves it. */
+const MAX_PASSED_RECORDS = 32_768;
+const MAX_INDEXED_ENTRIES = 2048;
 const NO_VALUE = new Uint8Array(0);
 
 /** A prewrite that has not ended. Most do before a read looks at them, so they are decoded on demand. */
@@ -22,7 +24,7 @@ interface RunningPrewrite {
 }
 
 export class LogFollower {
-  /** The newest first. A change replaces the array. */
+  /** The newest first. A change replaces the array. They are complete only for the queues that `index` was given. */
   memtables: readonly Memtable[] = [];
   maskedRanges: readonly BoundedRange[] = [];
   /** It is replaced when records may have been missed. A scan that is under way then reports to the old one. */
@@ -30,7 +32,7 @@ export class LogFollower {
   readonly #log: WriteLog;
   readonly #prewrites = new Map<number, RunningPrewrite>();
   /** The segment of each memtable. */
-  #segments: readonly number[] = [];
+  #segments: readonly SegmentIndex[] = [];
   #lockedRanges: readonly BoundedRange[] = [];
   #epoch: number | undefined;
   #offset = 0;
@@ -41,24 +43,39 @@ export class LogFollower {
 
   /** Forgets the records before the view's beginning, or all without a view. */
   moveTo(view: PublishedView | undefined): void {
-    const kept = view !== undefined && view.epoch === this.#epoch ? this.#segments.indexOf(view.firstSegment) + 1 : 0;
-    this.memtables = this.memtables.slice(0, kept);
-    this.#segments = this.#segments.slice(0, kept);
+    const continues = view !== undefined && view.epoch === this.#epoch;
+    const kept = continues ? this.#segments.findIndex(({ number }) => number === view.firstSegment) + 1 : 0;
+    this.#setSegments(this.#segments.slice(0, kept));
     this.#epoch = view?.epoch;
     if (kept > 0) return;
     this.#offset = view?.startOffset ?? 0;
     this.tombstones = new TombstoneRanges();
   }
 
-  /** Returns whether the index has everything that the store had written or locked when it was called. */
+  #setSegments(segments: readonly SegmentIndex[]): void {
+    this.#segments = segments;
+    this.memtables = segments.map(({ memtable }) => memtable);
+  }
+
+  /** Returns whether it has passed everything that the store had written or locked when it was called. */
   catchUp(): boolean {
     const log = this.#log;
     const { head } = log;
     // In another epoch, the head says nothing about the records that follow the offset.
     if (log.epoch !== this.#epoch) return false;
-    for (let left = MAX_RECORDS_PER_CATCH_UP; this.#offset !== head; this.#offset = log.after(this.#offset)) {
+    for (let left = MAX_PASSED_RECORDS; this.#offset !== head; this.#offset = log.after(this.#offset)) {
       if (left-- === 0) return false;
       this.#apply(this.#offset);
+    }
+    return true;
+  }
+
+  /** Returns whether the memtables now have all entries of the queue that `catchUp` has passed. */
+  index(queue: number): boolean {
+    let left = MAX_INDEXED_ENTRIES;
+    for (const segment of this.#segments) {
+      left = segment.index(queue, left);
+      if (left < 0) return false;
     }
     return true;
   }
@@ -69,7 +86,7 @@ export class LogFollower {
     const number = log.words[at + 2]!;
     switch (log.words[at]) {
       case RecordKind.entry:
-        this.memtables[0]!.addShared(offset + HEADER_BYTES, log.words[at + 1]!, number);
+        this.#segments[0]!.enqueue(offset);
         if (!this.tombstones.isIdle) this.#invalidateTombstones(offset + HEADER_BYTES, log.words[at + 1]!, number);
         return;
       case RecordKind.prewrite:
@@ -79,8 +96,7 @@ export class LogFollower {
         this.#prewrites.delete(number);
         return;
       case RecordKind.segment:
-        this.memtables = [new Memtable(log), ...this.memtables];
-        this.#segments = [number, ...this.#segments];
+        this.#setSegments([new SegmentIndex(log, number), ...this.#segments]);
         this.#prewrites.clear();
         return;
       case RecordKind.lockedRanges:

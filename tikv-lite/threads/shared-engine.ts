@@ -21,6 +21,7 @@ import { ReadLatency } from '../leveldb/read-latency.ts';
 import { BorrowedTables, type BorrowedTablesOptions } from './borrowed-tables.ts';
 import { LogFollower, overlapsAny } from './log-follower.ts';
 import type { PublishedView, ViewReader } from './published-view.ts';
+import { queueOfKey, queueOfRange } from './segment-index.ts';
 import { SharedFastPaths } from './shared-fast-paths.ts';
 import type { WriteLog } from './write-log.ts';
 
@@ -40,7 +41,7 @@ export class SharedEngine implements KvReader, ViewReader {
   readonly #tables: BorrowedTables;
   readonly #context: ViewContext;
   #version: Version | undefined;
-  /** Undefined unless the memtables end after a whole write, and have all writes that the SSTables have. */
+  /** Undefined unless the follower has stopped after a whole write, and has passed all writes that the SSTables have. */
   #view: LsmReadView | undefined;
 
   constructor(options: SharedEngineOptions) {
@@ -82,14 +83,13 @@ export class SharedEngine implements KvReader, ViewReader {
   }
 
   get(key: Key): Uint8Array | undefined {
-    if (this.follower.maskedRanges.length > 0) this.#requireUnmasked({ start: key, end: nextKey(key) });
-    return this.#currentView().get(key);
+    return this.#viewOfKey(key).get(key);
   }
 
   fetch(keys: readonly Key[]): ValueOrPromise<readonly (Uint8Array | undefined)[]> {
     if (!this.isSlow) return keys.map((key) => this.get(key));
-    for (const key of keys) this.#requireUnmasked({ start: key, end: nextKey(key) });
     const view = this.#currentView();
+    for (const key of keys) this.#viewOfKey(key);
     return whileHeld(view, view.fetch(keys, []));
   }
 
@@ -106,7 +106,19 @@ export class SharedEngine implements KvReader, ViewReader {
   viewOf(range: KeyRange): LsmReadView {
     const view = this.#currentView();
     this.#requireUnmasked(range);
+    this.#requireIndexed(queueOfRange(range));
     return view;
+  }
+
+  #viewOfKey(key: Key): LsmReadView {
+    const view = this.#currentView();
+    if (this.follower.maskedRanges.length > 0) this.#requireUnmasked({ start: key, end: nextKey(key) });
+    this.#requireIndexed(queueOfKey(key));
+    return view;
+  }
+
+  #requireIndexed(queue: number): void {
+    if (!this.follower.index(queue)) throw new NotSharedError('this thread is behind the writes to the range');
   }
 
   #currentView(): LsmReadView {

@@ -16,11 +16,29 @@ import { DATA_FAMILY, dataKey, familyRange, plainUserKey } from '../../../tikv-l
 import { NotSharedError, SharedEngine } from '../../../tikv-lite/threads/shared-engine.ts';
 import { SharedReads } from '../../../tikv-lite/threads/shared-reads.ts';
 import { WriteLog } from '../../../tikv-lite/threads/write-log.ts';
-import { CELLS, changesOf, decodeValue, encodeValue, LAST_COMMIT, type ReaderData, stall } from './model.ts';
+import {
+  CELLS,
+  changesOf,
+  decodeValue,
+  encodeValue,
+  LAST_COMMIT,
+  type ReaderData,
+  stall,
+  TABLES,
+  tablePrefix,
+} from './model.ts';
 
 /** Each reader stalls for a whole lap of the log in this scan. */
 const STALLED_SCAN = 20;
 const COMMITS_BEYOND_LAP = 1000;
+/** The tables, and the key after them. */
+const PARTS = [
+  ...Array.from({ length: TABLES }, (_, table) => ({
+    start: tablePrefix(table),
+    end: `${tablePrefix(table)}~` as Key,
+  })),
+  { start: LAST_COMMIT },
+];
 
 const { port, data } = parentThreadLink()!;
 const { seed, memory, cells } = data as ReaderData;
@@ -62,8 +80,9 @@ async function checkScan(): Promise<void> {
   if (++scanCount === STALLED_SCAN) stallForLap();
   else if (random.below(20) === 0) stall(random.below(60));
   const reverse = random.below(2) === 0;
-  const pairs = await engine.scan(familyRange(DATA_FAMILY, { start: '' as Key }), 10_000, reverse);
-  const found = reverse ? pairs.toReversed() : pairs;
+  const ranges = random.below(2) === 0 ? [{ start: '' as Key }] : PARTS;
+  const scans = ranges.map(async (range) => engine.scan(familyRange(DATA_FAMILY, range), 10_000, reverse));
+  const found = (await Promise.all(scans)).flatMap((pairs) => (reverse ? pairs.toReversed() : pairs));
   const commits = found.length === 0 ? 0 : decodeValue(found.at(-1)!.value).commit;
   assert.ok(commits >= modelledCommits, 'a scan went back in time');
   while (modelledCommits < commits) {

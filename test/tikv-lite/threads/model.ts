@@ -4,6 +4,8 @@ import { type Key, keyOf, SeededRandom } from '../../../base/index.ts';
 import type { LogMemory } from '../../../tikv-lite/threads/index.ts';
 
 const ROWS = 300;
+/** A reader indexes the writes to each table separately. */
+export const TABLES = 3;
 /** Every commit writes this key, so a scan says which commits it must contain. */
 export const LAST_COMMIT = keyOf('z');
 export const CELLS = { acknowledged: 0, clock: 1, checkedScans: 2, checkedLocks: 3, refusals: 4, count: 5 };
@@ -14,8 +16,12 @@ export interface ReaderData {
   readonly cells: Int32Array;
 }
 
+export function tablePrefix(table: number): Key {
+  return keyOf(`table ${table} row`);
+}
+
 export function rowKey(row: number): Key {
-  return keyOf(`row ${String(row % ROWS).padStart(4, '0')}`);
+  return keyOf(`${tablePrefix(row % TABLES)} ${String(row % ROWS).padStart(4, '0')}`);
 }
 
 /** Returns the keys of a commit, each with the length of its padding, or undefined for a deletion. */
