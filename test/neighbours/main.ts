@@ -20,13 +20,12 @@ import { type Connection, createConnection, type RowDataPacket } from 'mysql2/pr
 import { type ServerProcess, startServer } from '../support/server-process.ts';
 import { LeadingNode } from './leading-node.ts';
 import { Probe, summarize } from './probe.ts';
-import { HUGE_ROWS, insertBatch, makeTables, WORKS, type Work } from './works.ts';
+import { HUGE_ROWS, insertBatch, MAX_SIZE, makeTables, WORKS, type Work } from './works.ts';
 
 const MIN_HEAVY_MS = 2000;
 /** The target duration, from which the next size is computed. */
 const AIMED_MS = 2800;
 const MAX_GROWTH = 16;
-const MAX_SIZE = 1024;
 const ROUNDS = 20;
 const MAX_KILL_MS = 1000;
 /** Enough to be past planning, and a small part of the shortest statement that is killed. */

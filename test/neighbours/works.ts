@@ -5,6 +5,8 @@ import type { Connection } from 'mysql2/promise';
 
 export const ROWS = 50_000;
 export const HUGE_ROWS = 1_000_000;
+/** The rows of `copies`, which limit the size of a statement. */
+export const MAX_SIZE = 8192;
 const ROWS_PER_INSERT = 1000;
 const FILL = 'lorem ipsum dolor sit amet consectetur adipiscing elit sed do eiusmod tempor incididunt ut labore';
 
@@ -43,7 +45,7 @@ export async function makeTables(connection: Connection, hugeRows: number): Prom
     CREATE TABLE changed (id INT PRIMARY KEY, v INT); INSERT INTO changed VALUES (7, 1);
     CREATE TABLE copies (id INT PRIMARY KEY); INSERT INTO copies VALUES (1);
     CREATE TABLE big (id INT PRIMARY KEY, k INT NOT NULL, c VARCHAR(120) NOT NULL, KEY (k))`);
-  for (let n = 1; n < 1024; n *= 2) await connection.query(`INSERT INTO copies SELECT id + ${n} FROM copies`);
+  for (let n = 1; n < MAX_SIZE; n *= 2) await connection.query(`INSERT INTO copies SELECT id + ${n} FROM copies`);
   for (let batch = 0; batch < ROWS / ROWS_PER_INSERT; batch++) await insertBatch(connection, 'big', batch);
   await connection.query(`CREATE TABLE huge LIKE big;
     INSERT INTO huge SELECT b.id + ${ROWS} * (copies.id - 1), b.k, b.c FROM big b JOIN copies ON copies.id <= ${hugeRows / ROWS}`);
