@@ -142,8 +142,8 @@ export const CI = [
   script('scaling-short', 1.5, 'test:scaling --short'),
   script('memory', 2, 'test:memory --minutes 0.5 --clients 1', LINUX_ONLY),
   script('ageing', 2, 'test:ageing --periods 12'),
-  // This seed restores during a GC round, crashes, restores into the same server, and grows into nodes.
-  script('backup-life', 2, 'test:backup-life --seed 683 --steps 12 --restores 3'),
+  // This seed restores during a GC round, crashes, restores into the same server, kills a cascade, and grows into nodes.
+  script('backup-life', 2, 'test:backup-life --seed 866362 --steps 12 --restores 3'),
   script('one-server', 1, 'test:one-server --seed 2 --count 1'),
   script('fuzz', 1, 'fuzz diff --only general --statements 1000 --seed 1', INSTALLS),
   script(

@@ -24,6 +24,16 @@ test('the model follows every kind of change', async (context) => {
   }
 });
 
+test('the model follows upserts and cascades', async (context) => {
+  const run = await openSession(context);
+  const [tables, random] = [new AgedTables(SIZES), new SeededRandom(3)];
+  for (let count = 0; count < 7; count++) await tables.change(run, random, ['relate']);
+  const childrenBefore = tables.model?.get('past.child')?.rows.size ?? 0;
+  await tables.change(run, random, ['cascade']);
+  assert.ok(tables.model!.get('past.child')!.rows.size < childrenBefore);
+  assert.ok(await tables.verify(run));
+});
+
 test('a statement without an answer may have run or not, but a lost row is found', async (context) => {
   const run = await openSession(context);
   const [tables, random] = [new AgedTables(SIZES), new SeededRandom(2)];

@@ -6,9 +6,11 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { symptomOf } from '../../chaos/tolerance.ts';
 import type { RunSql } from './aged-tables.ts';
 import { type Past, RECOVERY_ERRORS, untilDone, withSession } from './past.ts';
-import { DATABASE, SLOW_KINDS } from './table-changes.ts';
+import { type ChangeKind, DATABASE, SLOW_KINDS } from './table-changes.ts';
 
 const FIRST_CHANGES = 24;
+/** Two tables are created and filled. */
+const RELATING_CHANGES = 4;
 const MAX_INTERRUPTION_DELAY_MS = 60;
 /** A store keeps its last 4 MB of commits across a restart, so a smaller past would be complete despite GC. */
 const BALLAST = [
@@ -20,29 +22,38 @@ const BALLAST = [
 ];
 const SYSTEM_DATABASES = ['information_schema', 'mysql', 'performance_schema', 'sys'];
 
-async function changeTables(past: Past, count = 3 + past.random.below(8)): Promise<void> {
+async function changeTables(
+  past: Past,
+  count = 3 + past.random.below(8),
+  kinds?: readonly ChangeKind[],
+): Promise<void> {
   past.note(`${count} changes`);
   // The draws depend on the tables, and so on the timing of crashes. A generator of their own keeps later steps repeatable.
   const random = past.random.fork();
   await past.session(async (run) => {
-    for (let left = count; left > 0; left--) await past.tables.change(run, random);
+    for (let left = count; left > 0; left--) await past.tables.change(run, random, kinds);
   });
 }
 
-/** Runs DDL, and a moment later kills its statement or crashes a server. The DDL may have finished by then. */
-async function interruptDdl(past: Past, how: 'kill' | 'crash'): Promise<void> {
+/** Runs a change, and a moment later kills its statement or crashes a server. It may have finished by then. */
+async function interrupt(past: Past, how: 'kill' | 'crash', kinds = SLOW_KINDS): Promise<void> {
   const { tables, random } = past;
   const url = past.anyUrl();
   await withSession(url, async (run, id) => {
-    const changing = tables.change(run, random.fork(), SLOW_KINDS).catch((error: unknown) => {
+    const changing = tables.change(run, random.fork(), kinds).catch((error: unknown) => {
       const symptom = symptomOf(error);
       if (how === 'kill' || !(symptom === 'lost connection' || RECOVERY_ERRORS.includes(symptom))) throw error;
     });
     past.note(`${how === 'kill' ? 'KILL QUERY of' : 'during'} "${tables.lastSql.slice(0, 50)}"`);
-    const interrupt = (): Promise<unknown> =>
+    const disturb = (): Promise<unknown> =>
       how === 'kill' ? withSession(url, (admin) => admin(`KILL QUERY ${id}`)) : past.restart('SIGKILL');
-    await Promise.all([changing, delay(random.below(MAX_INTERRUPTION_DELAY_MS)).then(interrupt)]);
+    await Promise.all([changing, delay(random.below(MAX_INTERRUPTION_DELAY_MS)).then(disturb)]);
   });
+}
+
+async function cascade(past: Past): Promise<void> {
+  await changeTables(past, RELATING_CHANGES, ['relate']);
+  await interrupt(past, past.random.below(2) === 0 ? 'kill' : 'crash', ['cascade']);
 }
 
 async function compact(past: Past): Promise<void> {
@@ -120,8 +131,9 @@ async function restore(past: Past, scope: 'whole' | 'database'): Promise<void> {
 
 export const AGEING_STEPS = {
   changes: (past) => changeTables(past),
-  'killed-change': (past) => interruptDdl(past, 'kill'),
-  'crashed-change': (past) => interruptDdl(past, 'crash'),
+  'killed-change': (past) => interrupt(past, 'kill'),
+  'crashed-change': (past) => interrupt(past, 'crash'),
+  cascade,
   collect,
   'begin-collection': (past) => past.passTime('begunMs'),
   'purge-binlog': purge,

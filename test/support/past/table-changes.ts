@@ -53,6 +53,8 @@ const DUPLICATE_KEY = 1062;
 const OUT_OF_RANGE = 1264;
 const VALUES = 500;
 const MAX_TINYINT = 127;
+/** No other change touches these two tables. */
+const [PARENT, CHILD] = [`${DATABASE}.parent`, `${DATABASE}.child`];
 const EMPTY: TableModel = { rows: new Map(), hasIndex: false, partitions: 0, bounds: [] };
 
 function withTable({ tables, name, table }: Context, sql: string, changed: Partial<TableModel>): Change {
@@ -106,6 +108,32 @@ function fill(context: Context): Change {
   return withTable(context, `REPLACE INTO ${name} (id, v, pad) VALUES ${values}`, {
     rows: new Map([...table.rows, ...added]),
   });
+}
+
+/** Takes the next step towards a parent table with the rows of this one, and a child table with the rows of the parent. */
+function relate({ name, table, tables }: Context): Change {
+  const step = (sql: string, changed: string, rows: TableModel['rows']): Change => ({
+    sql,
+    after: new Map(tables).set(changed, { ...EMPTY, rows }),
+  });
+  const parents = tables.get(PARENT)?.rows;
+  const children = tables.get(CHILD)?.rows;
+  const columns = 'id INT PRIMARY KEY, v INT NOT NULL';
+  if (parents === undefined) return step(`CREATE TABLE ${PARENT} (${columns})`, PARENT, EMPTY.rows);
+  const reference = `FOREIGN KEY (id) REFERENCES ${PARENT} (id) ON DELETE CASCADE`;
+  if (children === undefined) return step(`CREATE TABLE ${CHILD} (${columns}, ${reference})`, CHILD, EMPTY.rows);
+  if (children.size < parents.size) return step(`REPLACE INTO ${CHILD} SELECT * FROM ${PARENT}`, CHILD, parents);
+  const upsert = `INSERT INTO ${PARENT} SELECT id, v FROM ${name} s ON DUPLICATE KEY UPDATE v = s.v`;
+  return step(upsert, PARENT, new Map([...parents, ...table.rows]));
+}
+
+function cascade({ random, tables }: Context): Change | undefined {
+  if (!tables.has(CHILD)) return undefined;
+  const step = 2 + random.below(9);
+  const after = new Map(tables);
+  for (const name of [PARENT, CHILD])
+    after.set(name, { ...EMPTY, rows: new Map([...tables.get(name)!.rows].filter(([id]) => id % step === 0)) });
+  return { sql: `DELETE FROM ${PARENT} WHERE id % ${step} > 0`, after };
 }
 
 export const PLANNERS = {
@@ -182,13 +210,15 @@ export const PLANNERS = {
     hasDuplicates(table)
       ? { sql: `CREATE TABLE ${freeName} (PRIMARY KEY (v)) SELECT v FROM ${name}`, errno: DUPLICATE_KEY, after: tables }
       : undefined,
+  relate,
+  cascade,
 } as const satisfies Record<string, Planner>;
 
 export type ChangeKind = keyof typeof PLANNERS;
 
-/** Statements that add are listed more than once, so that the others find something to remove. */
+/** Statements that add are listed more than once, so that the others find something to remove. A cascade needs a series of steps. */
 export const ALL_KINDS: readonly ChangeKind[] = [
-  ...(Object.keys(PLANNERS) as ChangeKind[]),
+  ...(Object.keys(PLANNERS) as ChangeKind[]).filter((kind) => kind !== 'relate' && kind !== 'cascade'),
   'create',
   'fill',
   'update',
