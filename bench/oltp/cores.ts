@@ -6,8 +6,9 @@
  * cannot show the throughput of many. So the capacity is an estimate: the CPU time per transaction of the busiest thread with
  * one core, divided by that with more. It cannot see contention, so the causes of contention are counted.
  *
- * Each thread compiles its own code, so the warm-up grows with the square root of the number of cores. `--node` runs each
- * server as a cluster of one node. `--checkout` adds another built version of Shoal, with the last number of cores.
+ * Each thread compiles its own code. So a server gets as many compiler threads as on a machine with its number of cores, and
+ * the warm-up of each script grows with the square root of that number. `--node` runs each server as a cluster of one node.
+ * `--checkout` adds another built version of Shoal, with the last number of cores.
  */
 
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
@@ -35,12 +36,13 @@ interface Cost {
   readonly events: string;
 }
 
-interface CountedTarget extends Target {
+interface MeasuredTarget extends Target {
   /** The file of its contention probe. */
   readonly countsFile?: string;
+  readonly warmUpSeconds: number;
 }
 
-async function countsOf({ pid, countsFile }: CountedTarget): Promise<Partial<ContentionCounts>> {
+async function countsOf({ pid, countsFile }: MeasuredTarget): Promise<Partial<ContentionCounts>> {
   await untilAtRest(pid);
   return countsFile === undefined ? {} : (JSON.parse(await readFile(countsFile, 'utf8')) as ContentionCounts);
 }
@@ -48,7 +50,7 @@ async function countsOf({ pid, countsFile }: CountedTarget): Promise<Partial<Con
 /** Returns the number of transactions. */
 type Run = (target: Target) => Promise<number>;
 
-async function costOf(target: CountedTarget, run: Run): Promise<Cost> {
+async function costOf(target: MeasuredTarget, run: Run): Promise<Cost> {
   const countsBefore = Object.values(await countsOf(target));
   const [before, totalBefore = 0] = [threadMicros(target.pid), cpuMicros(target.pid)];
   const transactions = await run(target);
@@ -62,9 +64,8 @@ async function costOf(target: CountedTarget, run: Run): Promise<Cost> {
 }
 
 /** The first target has one core, and the last is the peer. */
-async function compare(script: string, targets: readonly CountedTarget[], run: Run, rounds: number): Promise<void> {
+async function compare(script: string, targets: readonly MeasuredTarget[], run: Run, rounds: number): Promise<void> {
   const costs = targets.map((): Cost[] => []);
-  for (const target of targets) await run(target);
   for (let round = 0; round < rounds; round++)
     for (const [at, target] of targets.entries()) costs[at]!.push(await costOf(target, run));
   const ratio = (one: number, other: number, kind: 'total' | 'busiest'): string =>
@@ -94,17 +95,16 @@ export async function runCores(argv: readonly string[]): Promise<number> {
   const { values: flags } = parseArgs({ args: [...argv], options: OPTIONS });
   const workload = await openWorkload(flags.workload, Number(flags.rows));
   const scripts = flags.only?.split(',') ?? workload.scripts;
-  const fill = async (target: CountedTarget, warmUp: number): Promise<CountedTarget> => {
+  const fill = async (target: Omit<MeasuredTarget, 'warmUpSeconds'>, warmUp: number): Promise<MeasuredTarget> => {
     await workload.load(target);
-    await workload.run(scripts.at(-1)!, target, Math.ceil(Number(flags['warm-up']) * warmUp));
-    return target;
+    return { ...target, warmUpSeconds: Math.ceil(Number(flags['warm-up']) * warmUp) };
   };
   const { environment, peerOptions } = equalCaches(
     flags['cache-mb'] === undefined ? undefined : Number(flags['cache-mb']),
   );
   const servers: ServerProcess[] = [];
   const directory = await mkdtemp(join(tmpdir(), 'shoal-cores-'));
-  const start = async (cores: string, checkout?: string): Promise<CountedTarget> => {
+  const start = async (cores: string, checkout?: string): Promise<MeasuredTarget> => {
     const [sqlPort = 0] = checkout === undefined ? [] : await freePorts(PORTS_PER_SERVER);
     const node = flags.node ? ['--addr', `127.0.0.1:${(await freePorts(1))[0]}`] : [];
     const countsFile = join(directory, String(servers.length));
@@ -112,6 +112,7 @@ export async function runCores(argv: readonly string[]): Promise<number> {
     const server = await startServer({
       sqlPort,
       extraArguments: ['--cores', cores, ...node],
+      nodeArguments: [`--v8-pool-size=${Math.max(1, Number(cores) - 1)}`],
       // Unlike arguments, this variable reaches the threads.
       environment: { ...environment, NODE_OPTIONS: `--import=${probe.href}` },
       checkout,
@@ -125,17 +126,15 @@ export async function runCores(argv: readonly string[]): Promise<number> {
   const peer = await openPeer(flags.peer, peerOptions);
   try {
     const counts = ['1', ...flags.cores.split(',').filter(Boolean)];
-    const targets: CountedTarget[] = [];
+    const targets: MeasuredTarget[] = [];
     for (const cores of counts) targets.push(await start(cores));
     if (flags.checkout !== undefined) targets.push(await start(counts.at(-1)!, flags.checkout));
     targets.push(await fill(peer, 1 / 4));
-    for (const script of scripts)
-      await compare(
-        script,
-        targets,
-        (target) => workload.run(script, target, Number(flags.seconds)),
-        Number(flags.rounds),
-      );
+    for (const script of scripts) {
+      for (const target of targets) await workload.run(script, target, target.warmUpSeconds);
+      const run: Run = (target) => workload.run(script, target, Number(flags.seconds));
+      await compare(script, targets, run, Number(flags.rounds));
+    }
     return 0;
   } finally {
     await Promise.all([...servers.map((server) => server.stop()), peer.close()]);
