@@ -244,7 +244,7 @@ export const METRICS = {
   shoal_node_requests: labeledCounter(
     'store',
     ['start'],
-    "The requests of a node's gateway to its own store (`local`) and to other stores (`remote`). A single server has none.",
+    "The requests of a node's gateway to its own store (`local`) and to other stores (`remote`). On a single server, those that SQL threads serve themselves (`local`) and send to the store's thread (`remote`).",
   ),
   shoal_coprocessor_requests: labeledCounter(
     'result',
