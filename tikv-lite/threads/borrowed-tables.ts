@@ -29,7 +29,7 @@ export class BorrowedTables extends OpenTables {
     const { disk, release } = this.#options;
     try {
       const unopened = levels.flat().filter(({ name }) => !this.openSstables.has(name));
-      await forEachTable(unopened, (table) => this.open(borrowTable(disk, table.location), table));
+      await forEachTable(unopened, (table) => this.open(borrowTable(disk, table.location), table, table.metadata));
       const opened = levels.map((level) => level.map(({ name }) => this.openSstables.get(name)!));
       await this.divideCacheBudget(opened.flat());
       return this.newVersion(opened, () => release(number));

@@ -2,11 +2,13 @@
 
 import type { Key, KeyRange } from '../../base/index.ts';
 import { ABOVE_ALL_KEYS, type BoundedRange, endOf } from '../kv/key-tree.ts';
-import type { ListedTable } from '../leveldb/read/table.ts';
+import type { ListedTable, TableMetadata } from '../leveldb/read/table.ts';
 import type { TableLocation } from '../leveldb/read/table-files.ts';
 
 export interface PublishedTable extends ListedTable {
   readonly location: TableLocation;
+  /** Without it, a reader that has not opened the table yet reads it from the file. */
+  readonly metadata: TableMetadata | undefined;
 }
 
 /** The SSTables have all writes before `startOffset` in the log. Both are pinned until the reader releases the view. */

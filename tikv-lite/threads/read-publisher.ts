@@ -20,12 +20,13 @@ import { ENTRY_OFFSETS } from '../kv/entries.ts';
 import type { LevelEngine } from '../leveldb/level-engine.ts';
 import type { EngineContents, EngineObserver } from '../leveldb/level-reader.ts';
 import type { Memtable } from '../leveldb/memtable.ts';
+import type { SstableReader } from '../leveldb/read/table.ts';
 import type { Version } from '../leveldb/read/version.ts';
 import type { PrewriteRequest } from '../mvcc/commands/prewrite.ts';
 import { DATA_FAMILY, HISTORY_FAMILY } from '../mvcc/keys.ts';
 import { rangeAround } from '../mvcc/range-lock.ts';
 import type { PrewriteAnnouncer } from '../txn/concurrency-manager.ts';
-import { boundsOf, type PublishedView, type ViewReader } from './published-view.ts';
+import { boundsOf, type PublishedTable, type PublishedView, type ViewReader } from './published-view.ts';
 import { type LogMemory, newLogMemory, RecordKind, WriteLogWriter } from './write-log.ts';
 
 /** A prewrite of more keys is announced as one range. */
@@ -34,6 +35,8 @@ const MAX_ANNOUNCED_KEYS = 64;
 const LOCK_REFRESH_MS = 20;
 /** The pause before each flush that is to let publishing resume. */
 const RESUME_DELAY_MS = 1000;
+/** A view carries the indexes of its new tables up to this size, so that sending it takes a millisecond or two. */
+const MAX_SENT_INDEX_BYTES = 2 << 20;
 const [DATA_BYTE, HISTORY_BYTE] = [DATA_FAMILY.charCodeAt(0), HISTORY_FAMILY.charCodeAt(0)];
 
 export interface ReadPublisherOptions {
@@ -268,7 +271,7 @@ export class ReadPublisher implements EngineObserver, PrewriteAnnouncer {
   #sendView(subscriber: Subscriber): void {
     const pin = this.#current;
     if (subscriber.isInstalling || subscriber.sent === pin || !this.#subscribers.has(subscriber)) return;
-    const view = pin && this.#describe(pin);
+    const view = pin && this.#describe(pin, subscriber.sent);
     if (pin !== undefined && view !== undefined) {
       pin.version.hold();
       subscriber.pins.set(view.number, pin);
@@ -281,21 +284,22 @@ export class ReadPublisher implements EngineObserver, PrewriteAnnouncer {
     }, reportIfBug);
   }
 
-  #describe({ version, segment }: Pin): PublishedView {
+  /** All readers get a view at the same time, and would each spend tens of milliseconds on parsing the indexes of a flush. */
+  #describe({ version, segment }: Pin, former: Pin | undefined): PublishedView {
+    const known = new Set(former?.version.levels.flat());
+    let leftBytes = MAX_SENT_INDEX_BYTES;
+    const describeTable = (table: SstableReader): PublishedTable => {
+      const { name, sizeBytes, smallestKey, largestKey, location } = table;
+      const isSent = !known.has(table) && table.index.sizeBytes <= leftBytes;
+      if (isSent) leftBytes -= table.index.sizeBytes;
+      return { name, sizeBytes, smallestKey, largestKey, location, metadata: isSent ? table.metadata : undefined };
+    };
     return {
       number: this.#nextNumber(),
       epoch: this.#epoch,
       firstSegment: segment.number,
       startOffset: this.log.offsetOf(segment.position),
-      levels: version.levels.map((level) =>
-        level.map(({ name, sizeBytes, smallestKey, largestKey, location }) => ({
-          name,
-          sizeBytes,
-          smallestKey,
-          largestKey,
-          location,
-        })),
-      ),
+      levels: version.levels.map((level) => level.map(describeTable)),
     };
   }
 }

@@ -2,7 +2,7 @@
 
 import { reportIfBug } from '../../../base/index.ts';
 import { BlockCache } from './block-cache.ts';
-import { allReads, type ListedTable, SstableReader, type TableContext } from './table.ts';
+import { allReads, type ListedTable, SstableReader, type TableContext, type TableMetadata } from './table.ts';
 import type { OpenTable } from './table-files.ts';
 import { Version } from './version.ts';
 
@@ -74,9 +74,9 @@ export abstract class OpenTables {
     return done;
   }
 
-  protected async open(file: OpenTable, table: ListedTable): Promise<void> {
+  protected async open(file: OpenTable, table: ListedTable, known?: TableMetadata): Promise<void> {
     const context = { cache: this.cache, latency: this.#options.latency };
-    this.openSstables.set(table.name, await SstableReader.open(file, table, context));
+    this.openSstables.set(table.name, await SstableReader.open(file, table, context, known));
   }
 
   /** `tables` begin with the newest level. Its filters are worth the most, because most lookups do not end there. */

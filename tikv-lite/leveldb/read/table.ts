@@ -12,7 +12,7 @@ import { BloomFilter } from '../sstable/bloom-filter.ts';
 import { confirmingDamage, DamagedTableError, describeCorruption } from '../sstable/damage.ts';
 import { type Block, verifiedBlockContents } from '../sstable/sstable.ts';
 import { findCorruption, readBlock, readMetadata } from '../sstable/table-file.ts';
-import { TableIndex } from '../sstable/table-index.ts';
+import { type PackedIndex, TableIndex } from '../sstable/table-index.ts';
 import type { BlockCache, Slab } from './block-cache.ts';
 import { BlockDecoder } from './block-decoder.ts';
 import type { OpenTable, TableLocation } from './table-files.ts';
@@ -73,6 +73,12 @@ function appendUndecodedBlock(slab: Slab, contents: Uint8Array): number {
   return header;
 }
 
+/** What opening a table finds out, so that another thread need not read, decompress and parse it again. */
+export interface TableMetadata {
+  readonly index: PackedIndex;
+  readonly filter: Block | undefined;
+}
+
 export class SstableReader {
   readonly name: string;
   readonly sizeBytes: number;
@@ -87,11 +93,18 @@ export class SstableReader {
   readonly #slabIds: Float64Array;
   readonly #blockHeaderIndexes: Uint16Array;
 
-  static async open(file: OpenTable, listed: ListedTable, context: TableContext): Promise<SstableReader> {
+  static async open(
+    file: OpenTable,
+    listed: ListedTable,
+    context: TableContext,
+    known?: TableMetadata,
+  ): Promise<SstableReader> {
+    const prefixLength = commonPrefixLength(listed.smallestKey, listed.largestKey);
+    if (known !== undefined)
+      return new SstableReader(file, listed, context, TableIndex.unpack(known.index, prefixLength), known.filter);
     try {
       const { index, filter } = await confirmingDamage(() => readMetadata(file, listed.sizeBytes));
-      const prefixLength = commonPrefixLength(listed.smallestKey, listed.largestKey);
-      return new SstableReader(file, listed, context, new TableIndex(index, prefixLength), filter);
+      return new SstableReader(file, listed, context, TableIndex.parse(index, prefixLength), filter);
     } catch (error) {
       await file.close();
       throw new DamagedTableError(describeCorruption(error), listed.name);
@@ -119,6 +132,10 @@ export class SstableReader {
 
   get location(): TableLocation {
     return defined(this.#file.location, 'a table of a running engine has a location');
+  }
+
+  get metadata(): TableMetadata {
+    return { index: this.index.pack(), filter: this.#filterBlock };
   }
 
   get indexBytes(): number {

@@ -5,6 +5,13 @@ import { compareWith, type KeySlice } from '../../kv/entries.ts';
 import { DamagedTableError } from './damage.ts';
 import { type Block, Cursor, entriesEnd, KEY_SUFFIX_BYTES, TRAILER_BYTES } from './sstable.ts';
 
+/** The arrays of an index, as a message to another thread carries them. */
+export type PackedIndex = readonly [offsets: Uint8Array, separators: Uint8Array, separatorOffsets: Uint8Array];
+
+function bytesOf({ buffer, byteOffset, byteLength }: ArrayBufferView): Uint8Array {
+  return new Uint8Array(buffer, byteOffset, byteLength);
+}
+
 export class TableIndex {
   /** The file offset of each block, and finally the offset after the last one. */
   readonly #offsets: Float64Array;
@@ -16,8 +23,25 @@ export class TableIndex {
   readonly #separatorOffsets: Uint32Array;
   readonly #prefixLength: number;
 
+  private constructor(offsets: Float64Array, separators: Uint8Array, bounds: Uint32Array, prefixLength: number) {
+    this.#offsets = offsets;
+    this.#separators = viewOf(separators);
+    this.#separatorOffsets = bounds;
+    this.#prefixLength = prefixLength;
+  }
+
+  /** It copies the arrays, which may be unaligned parts of a message. */
+  static unpack([offsets, separators, bounds]: PackedIndex, prefixLength: number): TableIndex {
+    return new TableIndex(
+      new Float64Array(new Uint8Array(offsets).buffer),
+      new Uint8Array(separators),
+      new Uint32Array(new Uint8Array(bounds).buffer),
+      prefixLength,
+    );
+  }
+
   /** `contents` is the verified index block. All keys of the table share their first `prefixLength` bytes. */
-  constructor(contents: Uint8Array, prefixLength: number) {
+  static parse(contents: Uint8Array, prefixLength: number): TableIndex {
     const offsets = [0];
     const separators = new Uint8Array(contents.length);
     const separatorOffsets = [0];
@@ -35,10 +59,12 @@ export class TableIndex {
       separatorOffsets.push(filled);
     }
     assert(offsets.length > 1, 'an SSTable has a data block');
-    this.#offsets = Float64Array.from(offsets);
-    this.#separators = viewOf(separators.slice(0, filled));
-    this.#separatorOffsets = Uint32Array.from(separatorOffsets);
-    this.#prefixLength = prefixLength;
+    const bounds = Uint32Array.from(separatorOffsets);
+    return new TableIndex(Float64Array.from(offsets), separators.slice(0, filled), bounds, prefixLength);
+  }
+
+  pack(): PackedIndex {
+    return [bytesOf(this.#offsets), bytesOf(this.#separators), bytesOf(this.#separatorOffsets)];
   }
 
   get blocks(): number {
