@@ -1,4 +1,7 @@
-/** `npm run build`: writes the generated code, then compiles and bundles the sources if any of them has changed. */
+/**
+ * `npm run build`: writes the generated code, then compiles and bundles the sources if any of them has changed. Checking
+ * the types would double the compiler's time, and is left to `npm run check`.
+ */
 import { spawnSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,7 +13,7 @@ const stamp = join(root, 'dist', '.built');
 /** Must match tsconfig.json. */
 const buildInfo = join(root, 'dist', '.tsbuildinfo');
 /** This folder has its own tsconfig.json, and is bundled without compiler output. */
-const BROWSER_CODE = join('dashboard', 'browser');
+export const BROWSER_CODE = join('dashboard', 'browser');
 
 function modifiedMs(path) {
   return existsSync(path) ? statSync(path).mtimeMs : 0;
@@ -62,11 +65,8 @@ export async function build() {
   const startedAt = new Date();
   for (const folder of include) removeLeftovers(folder);
   if (!include.every(hasAllOutput)) rmSync(buildInfo, { force: true });
-  // The dashboard's browser code is checked against the DOM's types instead of Node's.
-  for (const path of [project, join(root, BROWSER_CODE)]) {
-    const { status } = spawnSync(process.execPath, [compiler, '-p', path], { stdio: ['ignore', 2, 2] });
-    if (status !== 0) process.exit(status ?? 1);
-  }
+  const { status } = spawnSync(process.execPath, [compiler, '-p', project, '--noCheck'], { stdio: ['ignore', 2, 2] });
+  if (status !== 0) process.exit(status ?? 1);
   const { bundle } = await import('./bundle.mjs');
   await bundle();
   writeFileSync(stamp, '');
