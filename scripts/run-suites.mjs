@@ -1,7 +1,7 @@
 /**
- * `node scripts/run-suites.mjs ci | release | all | NAME… [--resume] [--list]`: runs the suites of `suites.mjs` and ends
- * with `N passed, N failed`. `--resume` leaves out the suites that have already passed on the current sources. `--list`
- * only prints the suites, with their budgets and their last durations.
+ * `node scripts/run-suites.mjs ci | release | all | NAME… [--resume] [--whole] [--list]`: runs the suites of `suites.mjs`
+ * and ends with `N passed, N failed`. `--resume` leaves out the suites that have already passed on the current sources.
+ * `--whole` lifts the time limit of `ci`, so that no suite is shortened. `--list` only prints the suites, with their budgets and their last durations.
  * `--tikv [--short] [PART…]` runs the suites on a real TiKV, and fails without one.
  *
  * A suite that cannot start, times out, exits with an error or passes no test counts as failed. Only a suite whose
@@ -13,14 +13,11 @@ import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { excerptOf, outcomeOf } from './suite-outcome.mjs';
+import { AT_ONCE, CI_LIMIT_MS, MINUTE_MS, Pace } from './suite-pace.mjs';
 import { SuiteRecords } from './suite-records.mjs';
-import { budgetOf, CI, fitted, RELEASE, SOAK, tikvSuites } from './suites.mjs';
+import { budgetOf, CI, RELEASE, SOAK, tikvSuites } from './suites.mjs';
 
 const root = join(import.meta.dirname, '..');
-const AT_ONCE = 2;
-const MINUTE_MS = 60_000;
-/** The CI run stops itself at this time, before it would be killed, so that it can still report what failed. */
-const CI_LIMIT_MS = 44.5 * MINUTE_MS;
 /** A suite counts as hung after this many times its budget, plus the time to download its tools. */
 const HUNG_FACTOR = 2;
 const DOWNLOAD_MINUTES = 8;
@@ -45,7 +42,7 @@ function chosenSuites(words) {
   const named = words.map((word) => all.find(({ name }) => name === word));
   if (named.length > 0 && !named.includes(undefined)) return named;
   console.error(
-    `usage: run-suites.mjs ci | release | all | NAME… [--resume] [--list]\nthe names are: ${all.map(({ name }) => name).join(' ')}`,
+    `usage: run-suites.mjs ci | release | all | NAME… [--resume] [--whole] [--list]\nthe names are: ${all.map(({ name }) => name).join(' ')}`,
   );
   process.exit(2);
 }
@@ -81,10 +78,10 @@ function printList(suites, records) {
     const [budget, last] = minutes.map((each) => (Number.isNaN(each) ? '-' : each.toFixed(1)).padStart(7));
     console.log(`${suite.name.padEnd(28)}${budget}${last}  ${commandLineOf(suite)}`);
   }
-  console.log(`The budgets of these ${suites.length} suites add up to ${budgetOf(suites)} minutes.`);
+  console.log(`The budgets of these ${suites.length} suites add up to ${Math.round(budgetOf(suites))} minutes.`);
 }
 
-const words = process.argv.slice(2).filter((word) => !['--resume', '--list'].includes(word));
+const words = process.argv.slice(2).filter((word) => !['--resume', '--whole', '--list'].includes(word));
 const resumes = process.argv.includes('--resume');
 const records = new SuiteRecords(root);
 const suites = chosenSuites(words);
@@ -96,7 +93,8 @@ const logs = mkdtempSync(join(tmpdir(), 'shoal-suites-'));
 /** The suites start thousands of processes, each of which would spend half a second on compiling the same code. */
 const compileCache = mkdtempSync(join(tmpdir(), 'shoal-compiled-'));
 process.on('exit', () => rmSync(compileCache, { recursive: true, force: true, maxRetries: 3 }));
-const deadlineMs = words[0] === 'ci' ? CI_LIMIT_MS : Number.POSITIVE_INFINITY;
+const deadlineMs = words[0] === 'ci' && !process.argv.includes('--whole') ? CI_LIMIT_MS : Number.POSITIVE_INFINITY;
+const pace = new Pace();
 const children = new Set();
 const total = { passed: 0, failed: 0 };
 const failures = [];
@@ -159,8 +157,10 @@ async function run(suite) {
   const outcome = outcomeOf(output, { hasSucceeded: code === 0, isSingleTest });
   if (code === 0 && outcome.passed === 0) remark = ', passed no test';
   const nowMs = performance.now();
-  const overrun = nowMs - startedMs > minutes * MINUTE_MS ? `, over its budget of ${minutes * 60} s` : '';
+  const overrun =
+    nowMs - startedMs > minutes * MINUTE_MS ? `, over its budget of ${seconds(minutes * MINUTE_MS)} s` : '';
   report(name, outcome, `${remark} (${seconds(nowMs - startedMs)} s${overrun}; ${seconds(nowMs)} s in all)`);
+  pace.record(suite, nowMs - startedMs);
   records.record(suite, outcome, seconds(nowMs - startedMs));
   if (outcome.failed === 0) return;
   // A random suite prints more exact commands itself.
@@ -178,7 +178,7 @@ while (waiting.length > 0 || running.size > 0) {
   if (next === undefined) await Promise.race(running.values());
   else {
     waiting.splice(waiting.indexOf(next), 1);
-    const done = run(fitted(next, performance.now(), deadlineMs - performance.now())).then(() => running.delete(next));
+    const done = run(pace.fit(next, waiting, deadlineMs - performance.now())).then(() => running.delete(next));
     running.set(next, done);
   }
 }

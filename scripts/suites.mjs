@@ -1,20 +1,21 @@
 /**
- * The test suites, in three tiers for two cores. `CI` must end within 45 minutes. Machines differ in speed by a factor
- * of two, so a fast one should need no more than 28. A slow one runs a sample of the last suite. `RELEASE` has what
- * else a release needs, and `SOAK` is optional.
+ * The test suites, in three tiers for two cores. `CI` must end within 45 minutes. Its budgets are the times on the slowest
+ * known machine, from which `suite-pace.mjs` decides how far to shorten each suite. `RELEASE` has what else a release
+ * needs, and `SOAK` is optional.
  *
  * A suite has a name, a command and a budget in `minutes`, and may have `env`. Two suites run at a time, in the order
  * given here, unless one is `alone`, because it uses both cores or depends on latency. Two that `installs` marks do not
  * run together, as package managers lock their folders. `isSingleTest` marks a suite that prints no counts,
  * `testsManual` one that reads Markdown files, and `lacks` says why a suite is skipped.
  *
- * In CI, random suites have a fixed seed and a fixed size, so that every machine runs the same cases. In the other tiers
- * they draw a new seed, and run for their budget.
+ * In CI, random suites have a fixed seed, so that every machine runs the same cases, or the first of them. In the other
+ * tiers they draw a new seed, and run for their budget.
  */
 import { spawnSync } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { readdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import { shortenable } from './suite-pace.mjs';
 
 const npmRun = (script, ...args) => ['npm', 'run', '--silent', script, '--', ...args];
 const unitTests = (...args) => ['node', 'scripts/run-tests.mjs', ...args];
@@ -63,14 +64,23 @@ function sampleText(step) {
   return `${step}:${Number.parseInt(COMMIT.slice(0, 8), 16) % step}`;
 }
 
-/**
- * Returns the suite, or a sample of its files if the machine is too slow for all of them. `shareOfEarlier` is the most that
- * it takes, relative to the suites before it.
- */
-export function fitted(suite, elapsedMs, leftMs) {
-  const step = Math.ceil(((suite.shareOfEarlier ?? 0) * elapsedMs) / Math.max(1, leftMs));
-  if (step <= 1) return suite;
-  return { ...suite, name: `${suite.name}-1-in-${step}`, command: [...suite.command, `--sample=${sampleText(step)}`] };
+/** Shortens a suite to a sample of its cases. In full, it runs one in `firstStep` of them. */
+function byCases(maxStep, suite, firstStep = 1) {
+  return shortenable(maxStep, (step) => ({ ...suite, env: { ...suite.env, ...sample(firstStep * step) } }));
+}
+
+/** Shortens a suite to a sample of its test files. */
+function byFiles(maxStep, suite) {
+  return shortenable(maxStep, (step) => ({ ...suite, command: [...suite.command, `--sample=${sampleText(step)}`] }));
+}
+
+/** Shortens a suite by dividing the value of an option. */
+function byOption(option, maxStep, suite) {
+  const at = suite.command.indexOf(option) + 1;
+  return shortenable(maxStep, (step) => ({
+    ...suite,
+    command: suite.command.with(at, String(Math.ceil(suite.command[at] / step))),
+  }));
 }
 
 const CORPUS_MODES = {
@@ -86,16 +96,17 @@ const CORPUS_MODES = {
   'columns-small': { SHOAL_TEST_COLUMNS: '2' },
   'columns-spilling': { SHOAL_TEST_COLUMNS: '1', SHOAL_TEST_SPILL: '1' },
 };
-const CORPUS_STEPS_IN_CI = {
-  cluster: 45,
-  nodes: 30,
-  cached: 12,
-  thread: 16,
-  'no-shortcuts': 8,
-  prepared: 4,
-  spilling: 4,
-  helper: 40,
-  columns: 5,
+/** The step of each mode's sample, and its budget in minutes. */
+const CORPUS_SAMPLES_IN_CI = {
+  cluster: [45, 1.4],
+  nodes: [30, 1.3],
+  cached: [12, 0.4],
+  thread: [16, 0.4],
+  'no-shortcuts': [8, 0.6],
+  prepared: [4, 0.5],
+  spilling: [4, 0.5],
+  helper: [40, 0.5],
+  columns: [5, 0.7],
 };
 
 function corpus(mode, minutes) {
@@ -113,69 +124,83 @@ const SLOW_IN_CI = {
 };
 const MANUAL_EXAMPLES = ['docs/sql-examples.medium', 'docs/data-directory.medium'];
 
-export const CI = [
+/** The suites that every machine runs in full. */
+const WHOLE_IN_CI = [
   { name: 'unit', command: ['npm', 'test'], minutes: 5, alone: true, testsManual: true },
-  script('check', 1.5, 'check', { alone: true, isSingleTest: true, testsManual: true }),
-  script('audit', 0.5, 'audit', { isSingleTest: true }),
-  { name: 'unit-oldest-node', command: onOldestNode('npm', 'test'), env: sample(4), minutes: 3, alone: true },
-  files('first-steps', 1, [SLOW_IN_CI.firstSteps], { alone: true, installs: true, testsManual: true }),
+  script('check', 1.4, 'check', { alone: true, isSingleTest: true, testsManual: true }),
+  script('audit', 0.1, 'audit', { isSingleTest: true }),
+  files('first-steps', 0.7, [SLOW_IN_CI.firstSteps], { alone: true, installs: true, testsManual: true }),
   // Its races need threads that really run at the same time.
-  files('shared-reads', 0.5, [SLOW_IN_CI.sharedReads], ALONE),
-  script('upgrade-short', 3, 'test:upgrade --nodes --short', ALONE),
-  script('chaos-nodes', 1.5, 'test:chaos --nodes --rounds 2 --seed 1', ALONE),
-  script('chaos-cluster-short', 1.5, 'test:chaos --cluster --binlogs 2 --rounds 1 --seed 5', ALONE),
-  files('dashboard', 2.5, ['dashboard/browser/', ...except(['playground'])], {
-    alone: true,
-    installs: true,
-    env: { TEST_DEPLOYMENT: 'one server' },
-  }),
-  script('cdc', 2.5, 'test:ecosystem cdc mysql-gtid debezium canal --transactions 100 --seed 1'),
-  script('package', 4.5, 'test:package', { testsManual: true }),
-  script('copies', 1, 'test:ecosystem copies --schemas 2 --seed 1'),
-  files('sim-regressions', 5, [SLOW_IN_CI.regressions]),
-  files('old-directories', 2.5, [SLOW_IN_CI.oldDirectories]),
-  script('clients', 3.5, 'test:ecosystem clients'),
-  files('privileges', 2, ['privilege/contexts.slow'], { env: sample(10) }),
-  script('replica', 1.5, 'test:ecosystem replica --seed 1'),
-  { name: 'sources-short', minutes: 1.5, ...ecosystem('sources', '--source', 'mysql8', '--only', '^(?!kill -9)') },
-  script('migrate-random', 1, 'test:ecosystem migrate-random --rounds 1 --seed 8'),
-  script('scaling-short', 1.5, 'test:scaling --short'),
-  script('memory', 2, 'test:memory --minutes 0.5 --clients 1', LINUX_ONLY),
-  script('ageing', 2, 'test:ageing --periods 12'),
+  files('shared-reads', 0.4, [SLOW_IN_CI.sharedReads], ALONE),
+  script('upgrade-short', 4, 'test:upgrade --nodes --short', ALONE),
+  script('chaos-cluster-short', 2.1, 'test:chaos --cluster --binlogs 2 --rounds 1 --seed 5', ALONE),
+  script('package', 6.2, 'test:package', { testsManual: true }),
   // This seed restores during a GC round, crashes, restores into the same server, kills a cascade, and grows into nodes.
-  script('backup-life', 2, 'test:backup-life --seed 866362 --steps 12 --restores 3'),
-  script('one-server', 1, 'test:one-server --seed 2 --count 1'),
-  script('fuzz', 1, 'fuzz diff --only general --statements 1000 --seed 1', INSTALLS),
+  script('backup-life', 3.3, 'test:backup-life --seed 866362 --steps 12 --restores 3'),
+  files('privileges', 0.6, ['privilege/contexts.slow'], { env: sample(10) }),
+  { name: 'sources-short', minutes: 0.8, ...ecosystem('sources', '--source', 'mysql8', '--only', '^(?!kill -9)') },
+  script('migrate-random', 1.4, 'test:ecosystem migrate-random --rounds 1 --seed 8'),
+  script('memory', 1.8, 'test:memory --minutes 0.5 --clients 1', LINUX_ONLY),
+  script('ageing', 1.8, 'test:ageing --periods 12'),
+  script('one-server', 0.7, 'test:one-server --seed 2 --count 1'),
+  script('fuzz', 0.5, 'fuzz diff --only general --statements 1000 --seed 1', INSTALLS),
   script(
     'fuzz-applications',
-    0.5,
+    0.4,
     'fuzz diff --only parameters,computed,indexes,text --statements 1000 --seed 1',
     INSTALLS,
   ),
-  script('fuzz-columns', 1, 'fuzz diff --columns --statements 400 --seed 1', INSTALLS),
-  script('sweep-sample', 1, 'test:sweep', { ...INSTALLS, env: sample(60) }),
-  script('fuzz-cascades', 1, 'fuzz cascades --statements 200 --seed 1', INSTALLS),
-  script('fuzz-cache', 1, 'fuzz cache --statements 1000 --seed 1'),
-  script('equivalence', 1, 'fuzz equivalence --statements 800 --seed 2'),
-  script('chaos', 1, 'test:chaos --rounds 5 --seed 20'),
-  files('threads', 1.5, [SLOW_IN_CI.sqlThreads, SLOW_IN_CI.nodeThreads]),
-  script('chaos-threads', 1, 'test:chaos --rounds 2 --seed 7', FOUR_THREADS),
-  {
+  script('fuzz-columns', 0.4, 'fuzz diff --columns --statements 400 --seed 1', INSTALLS),
+  script('fuzz-cascades', 0.5, 'fuzz cascades --statements 200 --seed 1', INSTALLS),
+  script('fuzz-cache', 0.5, 'fuzz cache --statements 1000 --seed 1'),
+  files('manual-examples', 0.6, MANUAL_EXAMPLES, { testsManual: true }),
+];
+
+/** The suites that a slow machine shortens, the last ones first. */
+const SHORTENABLE_IN_CI = [
+  byCases(6, files('old-directories', 4.4, [SLOW_IN_CI.oldDirectories])),
+  byCases(12, files('sim-regressions', 4.2, [SLOW_IN_CI.regressions])),
+  byCases(3, script('cdc', 3.5, 'test:ecosystem cdc mysql-gtid debezium canal --transactions 100 --seed 1')),
+  byFiles(3, files('threads', 3.5, [SLOW_IN_CI.sqlThreads, SLOW_IN_CI.nodeThreads])),
+  byCases(9, script('clients', 4.3, 'test:ecosystem clients')),
+  byOption('--rounds', 5, script('chaos', 1.3, 'test:chaos --rounds 5 --seed 20')),
+  byOption('--rounds', 2, script('chaos-threads', 1.4, 'test:chaos --rounds 2 --seed 7', FOUR_THREADS)),
+  byOption('--rounds', 2, {
     name: 'chaos-oldest-node',
     command: onOldestNode(...npmRun('test:chaos', '--rounds', '2', '--seed', '3')),
-    minutes: 1,
-  },
-  ...Object.entries(CORPUS_STEPS_IN_CI).map(([mode, step]) =>
-    files(`corpus-${mode}-sample`, 1, ['sql/cases'], { env: { ...CORPUS_MODES[mode], ...sample(step) } }),
+    minutes: 1.3,
+  }),
+  byCases(12, script('replica', 3.4, 'test:ecosystem replica --seed 1')),
+  byOption('--schemas', 2, script('copies', 1.9, 'test:ecosystem copies --schemas 2 --seed 1')),
+  byCases(12, script('scaling-short', 2.2, 'test:scaling --short')),
+  byOption('--statements', 4, script('equivalence', 1.2, 'fuzz equivalence --statements 800 --seed 2')),
+  byCases(4, script('sweep-sample', 1.5, 'test:sweep', INSTALLS), 60),
+  ...Object.entries(CORPUS_SAMPLES_IN_CI).map(([mode, [step, minutes]]) =>
+    byCases(3, { ...corpus(mode, minutes), name: `corpus-${mode}-sample` }, step),
   ),
-  files('manual-examples', 0.5, MANUAL_EXAMPLES, { testsManual: true }),
-  files('medium', 12, ['--medium', ...except(MANUAL_EXAMPLES)], { alone: true, shareOfEarlier: 0.5 }),
+  byOption('--rounds', 2, script('chaos-nodes', 1.9, 'test:chaos --nodes --rounds 2 --seed 1', ALONE)),
+  byFiles(
+    3,
+    files('dashboard', 2.7, ['dashboard/browser/', ...except(['playground'])], {
+      alone: true,
+      installs: true,
+      env: { TEST_DEPLOYMENT: 'one server' },
+    }),
+  ),
+  byFiles(24, {
+    name: 'unit-oldest-node',
+    command: onOldestNode('npm', 'test', '--'),
+    env: sample(4),
+    minutes: 5.6,
+    alone: true,
+  }),
+  byFiles(48, files('medium', 21, ['--medium', ...except(MANUAL_EXAMPLES)], ALONE)),
 ];
+
+export const CI = [...WHOLE_IN_CI, ...SHORTENABLE_IN_CI];
 
 export const RELEASE = [
   files('slow', 26, ['--slow', ...except(Object.values(SLOW_IN_CI))], ALONE),
-  // CI may have run only a sample of these.
-  files('medium-whole', 12, ['--medium'], ALONE),
   timed('sim', 4, 'sim', ALONE),
   timed('chaos-nodes-long', 3, 'test:chaos --nodes', ALONE),
   timed('chaos-cluster', 3, 'test:chaos --cluster --drivers 3 --binlogs 1 --columnars 2', ALONE),

@@ -6,6 +6,7 @@
 
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { sampleOf } from '../support/sample.ts';
 import { type Outcome, ProbedServer } from './probed-server.ts';
 import type { Shape } from './shape.ts';
 import { SHORT_PATTERN, shapesMatching } from './shapes.ts';
@@ -108,7 +109,7 @@ async function check(server: ProbedServer, shape: Shape, verdict: Verdict): Prom
 
 let server = await ProbedServer.start(flags.checkout);
 let failed = 0;
-const shapes = shapesMatching(flags.short === true ? SHORT_PATTERN : flags.only);
+const shapes = sampleOf(shapesMatching(flags.short === true ? SHORT_PATTERN : flags.only));
 for (const listed of shapes) {
   const isScaled = listed.errno === undefined && listed.isEndless !== true;
   const shape = isScaled ? { ...listed, size: 10 * Math.ceil((listed.size * Number(flags.scale)) / 10) } : listed;

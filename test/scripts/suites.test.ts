@@ -1,4 +1,4 @@
-/** Tests how `scripts/run-suites.mjs` judges a suite, and which suites it may leave out when it resumes. */
+/** Tests how `scripts/run-suites.mjs` judges a suite, fits CI into its time, and resumes a run. */
 
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
@@ -10,7 +10,8 @@ import { test } from 'node:test';
 const load = (name: string) => import(new URL(`../../../scripts/${name}`, import.meta.url).href);
 const { outcomeOf } = await load('suite-outcome.mjs');
 const { SuiteRecords } = await load('suite-records.mjs');
-const { CI, RELEASE, SOAK, budgetOf, fitted } = await load('suites.mjs');
+const { CI, RELEASE, SOAK, budgetOf } = await load('suites.mjs');
+const { AT_ONCE, CI_LIMIT_MS, MINUTE_MS, Pace } = await load('suite-pace.mjs');
 
 test('a suite that passes no test fails, although it exits with 0', () => {
   for (const output of ['', 'cannot be built\n0 passed, 0 failed\n', '# pass 0\n# fail 0\n'])
@@ -57,20 +58,50 @@ test('a pass is kept until the suite fails or a file changes that it tests', (t)
   assert.equal(new SuiteRecords(root).passOf(examples), undefined);
 });
 
-test('the budgets of the release tier add up to 141 minutes, and no suite repeats another', () => {
-  assert.equal(budgetOf(RELEASE), 141);
+test('the budgets of the release tier add up to 129 minutes, and no suite repeats another', () => {
+  assert.equal(budgetOf(RELEASE), 129);
   const all = [...CI, ...RELEASE, ...SOAK];
   assert.equal(new Set(all.map(({ name }) => name)).size, all.length);
   assert.equal(new Set(all.map(({ command, env }) => JSON.stringify([command, env]))).size, all.length);
 });
 
-test('only the last suite of CI is sampled, and only if it would not end in time', () => {
-  const medium = CI.at(-1);
-  assert.equal(fitted(medium, 1500, 1170), medium);
-  assert.equal(fitted(medium, 9000, Number.POSITIVE_INFINITY), medium);
-  assert.match(fitted(medium, 2000, 670).command.at(-1), /^--sample=2:[01]$/);
-  assert.equal(fitted(medium, 2400, 270).name, 'medium-1-in-5');
-  for (const suite of CI.slice(0, -1)) assert.equal(fitted(suite, 2600, 70), suite);
+/** Runs CI on paper, on a machine that takes `slowness` times the budgets. Returns the suites as they ran, and the time. */
+function simulateCi(slowness: number) {
+  const pace = new Pace();
+  let nowMs = 0;
+  const ran = CI.map((listed: unknown, at: number) => {
+    const suite = pace.fit(listed, CI.slice(at + 1), CI_LIMIT_MS - nowMs);
+    const tookMs = suite.minutes * MINUTE_MS * slowness;
+    pace.record(suite, tookMs);
+    nowMs += tookMs / (suite.alone ? 1 : AT_ONCE);
+    return suite;
+  });
+  return { ran, nowMs };
+}
+
+test('CI ends in time on a machine that is a fifth slower than its budgets, and starts every suite', () => {
+  for (const slowness of [0.5, 0.7, 0.85, 1, 1.2]) {
+    const { ran, nowMs } = simulateCi(slowness);
+    assert.ok(nowMs < CI_LIMIT_MS, `${nowMs} ms at ${slowness} times the budgets`);
+    for (const [at, { name }] of CI.entries()) assert.match(ran[at].name, new RegExp(`^${name}(-1-in-\\d+)?$`));
+  }
+});
+
+test('a fast machine shortens no suite, and a slow one spares old data and the regressions', () => {
+  assert.deepEqual(simulateCi(0.45).ran, CI);
+  const names = simulateCi(1).ran.map(({ name }: { name: string }) => name);
+  assert.ok(names.includes('old-directories') && names.includes('sim-regressions'), names.join());
+  assert.match(names.at(-1), /^medium-1-in-[2-8]$/);
+});
+
+test('a suite is shortened by its cases, its files or its rounds, but only under a time limit', () => {
+  const named = (wanted: string) => CI.find(({ name }: { name: string }) => name === wanted);
+  const shortest = (name: string) => new Pace().fit(named(name), [], 0);
+  assert.match(shortest('sweep-sample').env.SHOAL_TEST_SAMPLE, /^240:\d+$/);
+  assert.match(shortest('threads').command.at(-1), /^--sample=3:[012]$/);
+  assert.match(shortest('chaos').command.join(' '), /--rounds 1 --seed 20$/);
+  assert.equal(shortest('package'), named('package'));
+  for (const suite of CI) assert.equal(new Pace().fit(suite, CI, Number.POSITIVE_INFINITY), suite);
 });
 
 test('the random suites of CI have fixed seeds', () => {

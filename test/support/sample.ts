@@ -4,8 +4,12 @@ const SAMPLE = process.env['SHOAL_TEST_SAMPLE'] ?? '1';
 
 export const isSampled = Number.parseInt(SAMPLE, 10) > 1;
 
-export function sampleOf<Case>(cases: readonly Case[], sample = SAMPLE): readonly Case[] {
+export function isInSample(index: number, sample = SAMPLE): boolean {
   const [step = 0, first = 0] = /^\d+(:\d+)?$/.test(sample) ? sample.split(':').map(Number) : [];
   if (first >= step) throw new Error(`SHOAL_TEST_SAMPLE must be N or N:K with K below N, but is '${sample}'`);
-  return cases.filter((_, at) => at % step === first);
+  return index % step === first;
+}
+
+export function sampleOf<Case>(cases: readonly Case[], sample = SAMPLE): readonly Case[] {
+  return cases.filter((_, index) => isInSample(index, sample));
 }

@@ -13,6 +13,7 @@ import { parseArgs } from 'node:util';
 import mysql, { type Connection, type RowDataPacket } from 'mysql2/promise';
 import { type MySqlServer, startMySql } from '../../support/mysql-server.ts';
 import { RANDOM_RUN_OPTIONS, RandomRun, repeatLine } from '../../support/random-run.ts';
+import { sampleOf } from '../../support/sample.ts';
 import { isOnTikv } from '../../support/tikv.ts';
 import { folders } from '../clients/folders.ts';
 import { prepareAll } from '../tools.ts';
@@ -290,7 +291,7 @@ export async function runCdc(args: readonly string[]): Promise<number> {
   });
   const random = new RandomRun({ ...values, steps: values.rounds, defaultSteps: 1 });
   console.log(`seed ${random.seed}`);
-  const wanted = chosen(positionals);
+  const wanted = sampleOf(chosen(positionals));
   mkdirSync(folders.cache, { recursive: true });
   const missing = await Promise.all(
     prepareAll(

@@ -9,6 +9,7 @@ import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import mysql from 'mysql2/promise';
 import { startMySql } from '../../support/mysql-server.ts';
+import { isSampled, sampleOf } from '../../support/sample.ts';
 import { startServer } from '../../support/server-process.ts';
 import { prepareAll } from '../tools.ts';
 import { compareAnswers, type KnownDifference, readDifferences, type Step, stepsOf } from './answers.ts';
@@ -91,7 +92,7 @@ async function compareClient(
 /** Prints `N passed, N failed` and returns the exit code. */
 export async function runClients(names: readonly string[]): Promise<number> {
   mkdirSync(folders.cache, { recursive: true });
-  const clients = allClients(folders).filter(({ name }) => names.length === 0 || names.includes(name));
+  const clients = sampleOf(allClients(folders).filter(({ name }) => names.length === 0 || names.includes(name)));
   const known = readDifferences(readFileSync(join(folders.sources, 'differences.txt'), 'utf8'));
   const used = new Set<KnownDifference>();
   const total: Count = { passed: 0, failed: 0 };
@@ -108,7 +109,7 @@ export async function runClients(names: readonly string[]): Promise<number> {
   } finally {
     await Promise.all([peer.stop(), shoal.stop()]);
   }
-  if (names.length === 0) {
+  if (names.length === 0 && !isSampled) {
     for (const rule of known.filter((candidate) => !used.has(candidate))) {
       console.log(`differences.txt: /${rule.text.source}/ for "${rule.step}" is no difference any more`);
     }

@@ -10,6 +10,7 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { PlaygroundProcess } from '../../support/playground-process.ts';
 import { RANDOM_RUN_OPTIONS, RandomRun, repeatLine } from '../../support/random-run.ts';
+import { isInSample } from '../../support/sample.ts';
 import { type ServerProcess, startServer } from '../../support/server-process.ts';
 import { isOnTikv } from '../../support/tikv.ts';
 import { AttachedReplica } from './attached-replica.ts';
@@ -67,11 +68,12 @@ async function startCluster(): Promise<Pick<ServerProcess, 'sqlPort' | 'stop'>> 
 /** Ends with a line `N passed, N failed`, and returns the exit code. */
 export async function runReplica(args: readonly string[]): Promise<number> {
   const shoal = isOnTikv || args.includes('--cluster') ? await startCluster() : await startServer();
-  let [count, failed] = [0, 0];
+  let [index, count, failed] = [0, 0, 0];
   try {
     const replica = await AttachedReplica.start(shoal.sqlPort);
     try {
       for (const { name, options, run } of checksOf(args)) {
+        if (!isInSample(index++)) continue;
         try {
           await run(shoal.sqlPort, replica, `d${count++}`);
         } catch (error) {
