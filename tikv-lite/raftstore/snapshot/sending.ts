@@ -4,7 +4,7 @@
  * next iteration, when the engine matches the applied index. Raft receives the snapshot the next time it asks.
  */
 
-import { defined, type PeerId, type RegionId } from '../../../base/index.ts';
+import { defined, type PeerId, type RegionId, type TimerHandle } from '../../../base/index.ts';
 import type { Region } from '../../../pd/index.ts';
 import type { Snapshot } from '../../../raft/index.ts';
 import type { KvSnapshot } from '../../kv/kv-engine.ts';
@@ -26,9 +26,10 @@ export interface SendingHost extends StoreContext {
 interface PreparedSnapshot {
   readonly snapshot: Snapshot;
   readonly view: KvSnapshot;
+  readonly expiry: TimerHandle;
 }
 
-type SendProgress = { chunks: number; isOver: boolean };
+type SendProgress = { chunks: number; isOver: boolean; stallTimer?: TimerHandle };
 
 export class SnapshotSender {
   readonly #host: SendingHost;
@@ -51,13 +52,12 @@ export class SnapshotSender {
 
   /** Returns the region's snapshot for Raft, or returns undefined and schedules its preparation. */
   take(peer: Peer): Snapshot | undefined {
-    const prepared = this.#preparedSnapshots.get(peer.regionId);
+    const prepared = this.#removePrepared(peer.regionId);
     if (prepared === undefined) {
       this.#requestingPeers.add(peer);
       this.#host.wake(peer);
       return undefined;
     }
-    this.#preparedSnapshots.delete(peer.regionId);
     this.#snapshotsGivenToRaft.set(prepared.snapshot, { peer, view: prepared.view });
     return prepared.snapshot;
   }
@@ -77,9 +77,9 @@ export class SnapshotSender {
       if (!peer.isLeader || peer.isRemoved || peer.isMerging || this.#preparedSnapshots.has(peer.regionId)) continue;
       const { region, index, term } = peer.checkpoint;
       const snapshot = { index, term, confState: confStateOf(region), data: encodeSnapshotMetadata(region) };
-      const prepared = { snapshot, view: this.#host.engine.snapshot() };
-      this.#preparedSnapshots.set(peer.regionId, prepared);
-      this.#expireSnapshot(peer.regionId, prepared);
+      const view = this.#host.engine.snapshot();
+      const expiry = this.#host.env.timers.after(SNAPSHOT_EXPIRY_MS, () => this.#releasePrepared(peer.regionId));
+      this.#preparedSnapshots.set(peer.regionId, { snapshot, view, expiry });
       peer.raft.node.ping();
       this.#host.wake(peer);
     }
@@ -112,8 +112,7 @@ export class SnapshotSender {
   /** Releases the unsent snapshots of a removed replica. */
   forget(peer: Peer): void {
     this.#requestingPeers.delete(peer);
-    this.#preparedSnapshots.get(peer.regionId)?.view.release();
-    this.#preparedSnapshots.delete(peer.regionId);
+    this.#releasePrepared(peer.regionId);
     for (const [snapshot, held] of this.#snapshotsGivenToRaft) {
       if (held.peer !== peer) continue;
       this.#snapshotsGivenToRaft.delete(snapshot);
@@ -124,9 +123,8 @@ export class SnapshotSender {
   /** Releases all unsent snapshots. */
   close(): void {
     this.#requestingPeers.clear();
-    for (const { view } of this.#preparedSnapshots.values()) view.release();
+    for (const regionId of this.#preparedSnapshots.keys()) this.#releasePrepared(regionId);
     for (const { view } of this.#snapshotsGivenToRaft.values()) view.release();
-    this.#preparedSnapshots.clear();
     this.#snapshotsGivenToRaft.clear();
   }
 
@@ -139,12 +137,13 @@ export class SnapshotSender {
 
   /** Sends the contents of the region as described, even if it has changed since. */
   async #send(header: RegionMessage, described: Region, view: KvSnapshot): Promise<void> {
-    const progress = { chunks: 0, isOver: false };
+    const progress: SendProgress = { chunks: 0, isOver: false };
     try {
       const chunks = this.#rateLimited(snapshotChunksOf(view, described.range), progress);
       await Promise.race([this.#host.transport.sendSnapshot({ header, chunks }), this.#rejectOnStall(progress)]);
     } finally {
       progress.isOver = true;
+      progress.stallTimer?.cancel();
       view.release();
     }
   }
@@ -162,8 +161,7 @@ export class SnapshotSender {
   #rejectOnStall(progress: SendProgress): Promise<never> {
     return new Promise((_, reject) => {
       const watch = (seen: number): void => {
-        this.#host.env.timers.after(SNAPSHOT_STALL_MS, () => {
-          if (progress.isOver) return;
+        progress.stallTimer = this.#host.env.timers.after(SNAPSHOT_STALL_MS, () => {
           if (progress.chunks === seen) reject(new Error('timed out waiting for the snapshot receiver'));
           else watch(progress.chunks);
         });
@@ -172,11 +170,14 @@ export class SnapshotSender {
     });
   }
 
-  #expireSnapshot(regionId: RegionId, prepared: PreparedSnapshot): void {
-    this.#host.env.timers.after(SNAPSHOT_EXPIRY_MS, () => {
-      if (this.#preparedSnapshots.get(regionId) !== prepared) return;
-      this.#preparedSnapshots.delete(regionId);
-      prepared.view.release();
-    });
+  #removePrepared(regionId: RegionId): PreparedSnapshot | undefined {
+    const prepared = this.#preparedSnapshots.get(regionId);
+    this.#preparedSnapshots.delete(regionId);
+    prepared?.expiry.cancel();
+    return prepared;
+  }
+
+  #releasePrepared(regionId: RegionId): void {
+    this.#removePrepared(regionId)?.view.release();
   }
 }
