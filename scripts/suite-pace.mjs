@@ -7,16 +7,16 @@ export const AT_ONCE = 2;
 export const MINUTE_MS = 60_000;
 /** The CI run stops itself at this time, before it would be killed, so that it can still report what failed. */
 export const CI_LIMIT_MS = 44.5 * MINUTE_MS;
-/** The time that a suite needs whatever its size, to load the code and start its servers. */
+/** The default of a suite's `setupMinutes`: the time that it needs whatever its size, as for starting its servers. */
 const SETUP_MINUTES = 0.25;
 /** An earlier suite has priority over the later ones, as long as one in this many of their cases can run. */
-const RESERVED_STEP = 8;
+const RESERVED_STEP = 12;
 /**
  * The time that stays free at the end: a sample may happen to contain the longest cases, and the machine may slow down
- * during the last suite, for which no later one can make up.
+ * during the longest suite.
  */
 const MARGIN_MINUTES = 2;
-const MARGIN_OF_LAST = 0.5;
+const MARGIN_OF_LONGEST = 0.5;
 
 /**
  * Returns a suite that may be shortened. `withStep(N)` returns the suite with an Nth of its cases, rounds or statements.
@@ -27,9 +27,8 @@ export function shortenable(maxStep, withStep) {
 }
 
 /** Returns the budget of a suite that is shortened by `step`, or as far as it can be. */
-function minutesOf({ minutes, maxStep = 1 }, step) {
-  const setup = Math.min(minutes, SETUP_MINUTES);
-  return setup + (minutes - setup) / Math.min(step, maxStep);
+function minutesOf({ minutes, setupMinutes = SETUP_MINUTES, maxStep = 1 }, step) {
+  return setupMinutes + (minutes - setupMinutes) / Math.min(step, maxStep);
 }
 
 /** Returns the part of the whole run's time that the suite takes, in minutes. */
@@ -52,7 +51,7 @@ export class Pace {
     const msPerMinute = this.#budgetMinutes === 0 ? MINUTE_MS : this.#tookMs / this.#budgetMinutes;
     const fits = (step) => {
       const shares = [shareOf(suite, step), ...later.map((other) => shareOf(other, Math.max(step, RESERVED_STEP)))];
-      const margin = MARGIN_MINUTES + MARGIN_OF_LAST * shares.at(-1);
+      const margin = MARGIN_MINUTES + MARGIN_OF_LONGEST * Math.max(...shares);
       return shares.reduce((sum, share) => sum + share, margin) * msPerMinute <= leftMs;
     };
     let step = 1;

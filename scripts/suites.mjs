@@ -98,8 +98,8 @@ const CORPUS_MODES = {
 };
 /** The step of each mode's sample, and its budget in minutes. */
 const CORPUS_SAMPLES_IN_CI = {
-  cluster: [45, 1.4],
-  nodes: [30, 1.3],
+  cluster: [45, 0.7],
+  nodes: [30, 0.7],
   cached: [12, 0.4],
   thread: [16, 0.4],
   'no-shortcuts': [8, 0.6],
@@ -126,7 +126,7 @@ const MANUAL_EXAMPLES = ['docs/sql-examples.medium', 'docs/data-directory.medium
 
 /** The suites that every machine runs in full. */
 const WHOLE_IN_CI = [
-  { name: 'unit', command: ['npm', 'test'], minutes: 5, alone: true, testsManual: true },
+  { name: 'unit', command: ['npm', 'test'], minutes: 4.6, alone: true, testsManual: true },
   script('check', 1.4, 'check', { alone: true, isSingleTest: true, testsManual: true }),
   script('audit', 0.1, 'audit', { isSingleTest: true }),
   files('first-steps', 0.7, [SLOW_IN_CI.firstSteps], { alone: true, installs: true, testsManual: true }),
@@ -137,6 +137,8 @@ const WHOLE_IN_CI = [
   script('package', 6.2, 'test:package', { testsManual: true }),
   // This seed restores during a GC round, crashes, restores into the same server, kills a cascade, and grows into nodes.
   script('backup-life', 3.3, 'test:backup-life --seed 866362 --steps 12 --restores 3'),
+  files('old-directories', 4.4, [SLOW_IN_CI.oldDirectories]),
+  script('copies', 1.9, 'test:ecosystem copies --schemas 2 --seed 1'),
   files('privileges', 0.6, ['privilege/contexts.slow'], { env: sample(10) }),
   { name: 'sources-short', minutes: 0.8, ...ecosystem('sources', '--source', 'mysql8', '--only', '^(?!kill -9)') },
   script('migrate-random', 1.4, 'test:ecosystem migrate-random --rounds 1 --seed 8'),
@@ -153,40 +155,49 @@ const WHOLE_IN_CI = [
   script('fuzz-columns', 0.4, 'fuzz diff --columns --statements 400 --seed 1', INSTALLS),
   script('fuzz-cascades', 0.5, 'fuzz cascades --statements 200 --seed 1', INSTALLS),
   script('fuzz-cache', 0.5, 'fuzz cache --statements 1000 --seed 1'),
+  script('chaos-threads', 1.4, 'test:chaos --rounds 2 --seed 7', FOUR_THREADS),
+  {
+    name: 'chaos-oldest-node',
+    command: onOldestNode(...npmRun('test:chaos', '--rounds', '2', '--seed', '3')),
+    minutes: 1.3,
+  },
   files('manual-examples', 0.6, MANUAL_EXAMPLES, { testsManual: true }),
 ];
 
 /** The suites that a slow machine shortens, the last ones first. */
 const SHORTENABLE_IN_CI = [
-  byCases(6, files('old-directories', 4.4, [SLOW_IN_CI.oldDirectories])),
   byCases(12, files('sim-regressions', 4.2, [SLOW_IN_CI.regressions])),
-  byCases(3, script('cdc', 3.5, 'test:ecosystem cdc mysql-gtid debezium canal --transactions 100 --seed 1')),
+  byCases(
+    3,
+    script('cdc', 3.5, 'test:ecosystem cdc mysql-gtid debezium canal --transactions 100 --seed 1', {
+      setupMinutes: 1.3,
+    }),
+  ),
   byFiles(3, files('threads', 3.5, [SLOW_IN_CI.sqlThreads, SLOW_IN_CI.nodeThreads])),
   byCases(9, script('clients', 4.3, 'test:ecosystem clients')),
   byOption('--rounds', 5, script('chaos', 1.3, 'test:chaos --rounds 5 --seed 20')),
-  byOption('--rounds', 2, script('chaos-threads', 1.4, 'test:chaos --rounds 2 --seed 7', FOUR_THREADS)),
-  byOption('--rounds', 2, {
-    name: 'chaos-oldest-node',
-    command: onOldestNode(...npmRun('test:chaos', '--rounds', '2', '--seed', '3')),
-    minutes: 1.3,
-  }),
   byCases(12, script('replica', 3.4, 'test:ecosystem replica --seed 1')),
-  byOption('--schemas', 2, script('copies', 1.9, 'test:ecosystem copies --schemas 2 --seed 1')),
   byCases(12, script('scaling-short', 2.2, 'test:scaling --short')),
   byOption('--statements', 4, script('equivalence', 1.2, 'fuzz equivalence --statements 800 --seed 2')),
   byCases(4, script('sweep-sample', 1.5, 'test:sweep', INSTALLS), 60),
   ...Object.entries(CORPUS_SAMPLES_IN_CI).map(([mode, [step, minutes]]) =>
     byCases(3, { ...corpus(mode, minutes), name: `corpus-${mode}-sample` }, step),
   ),
-  byOption('--rounds', 2, script('chaos-nodes', 1.9, 'test:chaos --nodes --rounds 2 --seed 1', ALONE)),
+  byOption(
+    '--rounds',
+    2,
+    script('chaos-nodes', 1.9, 'test:chaos --nodes --rounds 2 --seed 1', { alone: true, setupMinutes: 0.8 }),
+  ),
   byFiles(
     3,
     files('dashboard', 2.7, ['dashboard/browser/', ...except(['playground'])], {
       alone: true,
       installs: true,
+      setupMinutes: 1.2,
       env: { TEST_DEPLOYMENT: 'one server' },
     }),
   ),
+  byFiles(48, files('medium', 21, ['--medium', ...except(MANUAL_EXAMPLES)], ALONE)),
   byFiles(24, {
     name: 'unit-oldest-node',
     command: onOldestNode('npm', 'test', '--'),
@@ -194,7 +205,6 @@ const SHORTENABLE_IN_CI = [
     minutes: 5.6,
     alone: true,
   }),
-  byFiles(48, files('medium', 21, ['--medium', ...except(MANUAL_EXAMPLES)], ALONE)),
 ];
 
 export const CI = [...WHOLE_IN_CI, ...SHORTENABLE_IN_CI];

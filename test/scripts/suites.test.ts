@@ -87,11 +87,11 @@ test('CI ends in time on a machine that is a fifth slower than its budgets, and 
   }
 });
 
-test('a fast machine shortens no suite, and a slow one spares old data and the regressions', () => {
+test('a fast machine shortens no suite, and a slow one spares the regressions', () => {
   assert.deepEqual(simulateCi(0.45).ran, CI);
   const names = simulateCi(1).ran.map(({ name }: { name: string }) => name);
-  assert.ok(names.includes('old-directories') && names.includes('sim-regressions'), names.join());
-  assert.match(names.at(-1), /^medium-1-in-[2-8]$/);
+  assert.ok(names.includes('sim-regressions'), names.join());
+  assert.match(names.join(), /,medium-1-in-([2-9]|1[0-2]),/);
 });
 
 test('a suite is shortened by its cases, its files or its rounds, but only under a time limit', () => {

@@ -9,7 +9,6 @@ import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { unpackDirectory } from '../support/packed-directory.ts';
-import { sampleOf } from '../support/sample.ts';
 import { startServer } from '../support/server-process.ts';
 import { connect, contentsAfter, FIXTURES, show } from './stored-contents.ts';
 
@@ -17,7 +16,7 @@ const versions = (await readdir(FIXTURES)).filter((name) => /^[0-9a-f]+$/.test(n
 assert.ok(versions.length > 0);
 const expected = await contentsAfter(['contents.sql']);
 
-for (const name of sampleOf(versions)) {
+for (const name of versions) {
   test(`the current version reads, changes and keeps the data of a single server of ${name}`, async () => {
     const dataDirectory = await unpackDirectory(join(FIXTURES, name));
     let server = await startServer({ dataDirectory });
