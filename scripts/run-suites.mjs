@@ -1,7 +1,8 @@
 /**
  * `node scripts/run-suites.mjs ci | release | all | NAME… [--resume] [--whole] [--list]`: runs the suites of `suites.mjs`
  * and ends with `N passed, N failed`. `--resume` leaves out the suites that have already passed on the current sources.
- * `--whole` lifts the time limit of `ci`, so that no suite is shortened. `--list` only prints the suites, with their budgets and their last durations.
+ * `--whole` lifts the time limit of `ci`, so that no suite is shortened. `--list` only prints the suites, with
+ * their budgets and their last durations.
  * `--tikv [--short] [PART…]` runs the suites on a real TiKV, and fails without one.
  *
  * A suite that cannot start, times out, exits with an error or passes no test counts as failed. Only a suite whose
