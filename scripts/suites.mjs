@@ -173,7 +173,7 @@ const SHORTENABLE_IN_CI = [
       setupMinutes: 1.3,
     }),
   ),
-  byFiles(3, files('threads', 3.5, [SLOW_IN_CI.sqlThreads, SLOW_IN_CI.nodeThreads])),
+  byFiles(3, files('threads', 4.3, [SLOW_IN_CI.sqlThreads, SLOW_IN_CI.nodeThreads])),
   byCases(9, script('clients', 4.3, 'test:ecosystem clients')),
   byOption('--rounds', 5, script('chaos', 1.3, 'test:chaos --rounds 5 --seed 20')),
   byCases(12, script('replica', 3.4, 'test:ecosystem replica --seed 1')),
