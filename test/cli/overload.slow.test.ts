@@ -6,6 +6,7 @@ import { setImmediate } from 'node:timers/promises';
 import { type Connection, createConnection, type RowDataPacket } from 'mysql2/promise';
 import { startCluster } from '../support/cluster-process.ts';
 import { startServer } from '../support/server-process.ts';
+import { threadConnections } from './thread-connections.ts';
 
 /** Allows for an election on a busy machine. */
 const MOST_MS = 15_000;
@@ -58,8 +59,8 @@ test('a hung store delays at most two statements, for a bounded time', async () 
   }
 });
 
-test('a flood of statements in one resource group delays another group by only a few statements', async () => {
-  const server = await startServer();
+async function floodOneGroup(cores: number): Promise<void> {
+  const server = await startServer({ extraArguments: ['--cores', `${cores}`] });
   try {
     const root = await connect(server.url);
     await root.query('CREATE DATABASE d; USE d; CREATE TABLE t (id INT PRIMARY KEY, v INT)');
@@ -68,14 +69,25 @@ test('a flood of statements in one resource group delays another group by only a
     for (const user of ['calm', 'storm']) {
       await root.query(`CREATE USER ${user} RESOURCE GROUP ${user}; GRANT ALL ON *.* TO ${user}`);
     }
-    const urlOf = (user: string): string => server.url.replace('root', user);
+    const connectAs = async (user: string) => {
+      const before = await threadConnections(server);
+      const connection = await connect(server.url.replace('root', user), 'd');
+      const thread = (await threadConnections(server)).findIndex((count, at) => count > (before[at] ?? 0));
+      return { connection, thread };
+    };
+    const { connection: calm, thread: calmThread } = await connectAs('calm');
+    const flood = [];
+    while (flood.length < STORM_CONNECTIONS) flood.push(await connectAs('storm'));
+    assert.ok(flood.filter(({ thread }) => thread === calmThread).length >= STORM_CONNECTIONS / 4);
     let stormed = 0;
     let isOver = false;
-    const storm = Array.from({ length: STORM_CONNECTIONS }, async () => {
-      const connection = await connect(urlOf('storm'), 'd');
-      for (; !isOver; stormed++) await connection.query('SELECT COUNT(*), SUM(v) FROM t WHERE v % 7 = 3');
+    const storm = flood.map(async ({ connection, thread }) => {
+      while (!isOver) {
+        await connection.query('SELECT COUNT(*), SUM(v) FROM t WHERE v % 7 = 3');
+        // The statements of another thread run in parallel, and do not overtake any on this one.
+        if (thread === calmThread) stormed++;
+      }
     });
-    const calm = await connect(urlOf('calm'), 'd');
     while (stormed < STORM_CONNECTIONS) await calm.query('SELECT 1');
     /**
      * Counts the flood's statements that completed during each of the other account's statements. This is independent
@@ -96,4 +108,8 @@ test('a flood of statements in one resource group delays another group by only a
   } finally {
     await server.stop();
   }
-});
+}
+
+for (const cores of [1, 2])
+  test(`a flood in one resource group delays another group by only a few statements, with --cores ${cores}`, () =>
+    floodOneGroup(cores));

@@ -1,9 +1,9 @@
 import type { Connection } from 'mysql2/promise';
 
-/** Returns the number of connections on each thread, beginning with the store's. */
+/** Returns the number of connections on each thread, beginning with the store's, or nothing for a single thread. */
 export async function threadConnections({ statusPort }: { statusPort: number }): Promise<readonly number[]> {
   const status = await (await fetch(`http://127.0.0.1:${statusPort}/status`)).json();
-  return (status as { threadConnections: number[] }).threadConnections;
+  return (status as { threadConnections?: number[] }).threadConnections ?? [];
 }
 
 export async function columnOf(connection: Connection, sql: string): Promise<unknown[]> {
