@@ -53,7 +53,7 @@ export class ProbedServer {
     const probe = new URL(`probe.js?port=${(listener.address() as AddressInfo).port}`, import.meta.url);
     const nodeArguments = [`--max-old-space-size=${HEAP_MB}`, `--import=${probe}`];
     const process = await startServer({ checkout, nodeArguments });
-    const threads = (await threadConnections(process))?.length ?? 1;
+    const threads = Math.max(1, (await threadConnections(process)).length);
     while (sockets.length < threads) await once(listener, 'connection');
     listener.close();
     return new ProbedServer(process, await createConnection(process.url), sockets);

@@ -72,7 +72,7 @@ test('the threads of a node are one server, and follow its credentials', { skip 
   await writeFile(join(a.directory, 'end-thread-1'), '');
   await lost;
   await second.query('UPDATE d.t SET v = v + 1; ALTER TABLE d.t ADD KEY (v)');
-  await eventually(async () => assert.equal((await threadConnections(a))?.length, 5));
+  await eventually(async () => assert.equal((await threadConnections(a)).length, 5));
 
   await second.query('BEGIN; UPDATE d.t SET v = v + 1');
   const ended = a.end('SIGTERM');
