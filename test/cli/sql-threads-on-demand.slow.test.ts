@@ -72,6 +72,6 @@ describe('SQL threads on demand', { skip: !canMoveSockets() && 'this Node.js can
   test('a small memory budget keeps the server on one thread', async (context) => {
     const { connect, spread } = await start(context, 1024);
     await connect(9);
-    assert.equal(await spread(), undefined);
+    assert.deepEqual(await spread(), []);
   });
 });
