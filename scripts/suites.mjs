@@ -113,7 +113,7 @@ function corpus(mode, minutes) {
   return files(`corpus-${mode}`, minutes, ['sql/cases'], { env: CORPUS_MODES[mode] });
 }
 
-/** The slow test files that CI runs in full. */
+/** The slow test files that belong to CI instead of the release tier. */
 const SLOW_IN_CI = {
   regressions: 'simulation/fixed/regressions.slow',
   oldDirectories: 'upgrade/stored-',

@@ -65,7 +65,7 @@ test('the budgets of the release tier add up to 129 minutes, and no suite repeat
   assert.equal(new Set(all.map(({ command, env }) => JSON.stringify([command, env]))).size, all.length);
 });
 
-/** Runs CI on paper, on a machine that takes `slowness` times the budgets. Returns the suites as they ran, and the time. */
+/** Simulates CI on a machine that takes `slowness` times the budgets. Returns the suites as they ran, and the time. */
 function simulateCi(slowness: number) {
   const pace = new Pace();
   let nowMs = 0;
